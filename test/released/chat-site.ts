@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import * as chat from 'cadre/chat';
 import { CadreClient, openArtifacts } from 'cadre/client';
 import { type ChatMessage, chatHandler } from 'cadre/http';
 import type { Script } from 'cadre/testing';
@@ -20,8 +21,8 @@ interface ChatSiteOptions {
   readonly encrypted: boolean;
   readonly postgres: boolean;
   readonly script: Script;
-  /** The release's `built-chat.js`. */
-  readonly builtChat: object;
+  /** The `built-chat.js` of the last release. Default: today's `cadre/chat`. */
+  readonly builtChat?: object;
   /** Returns the options of a thread. */
   readonly chooseOptions: (
     thread: string,
@@ -84,7 +85,7 @@ export class ChatSite extends Site {
   }
 
   openTab(id: string, messages?: ChatMessage[], handler: Handler = this.handler): Tab {
-    const tab = new Tab(this.options.builtChat, handler, id, messages);
+    const tab = new Tab(this.options.builtChat ?? chat, handler, id, messages);
     this.cleanups.push(() => {
       tab.unfollow();
       return tab.stop();

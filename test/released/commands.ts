@@ -13,10 +13,8 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** Runs commands in one process, one at a time, and keeps which were run. */
+/** Runs commands in one process, one at a time. */
 export class Commands {
-  /** All command lines. */
-  readonly used: (readonly string[])[] = [];
   private readonly child: ChildProcess;
 
   /** `common`: options that are given to each command. */
@@ -31,7 +29,6 @@ export class Commands {
   /** How a command ended: by itself, or `interrupted` by Ctrl-C after its first words. `bare`: without the common options. */
   async run(args: readonly string[], { interrupted = false, bare = false } = {}): Promise<Ended> {
     const line = bare ? args : [...args, ...this.common];
-    this.used.push(line);
     const answered = once(this.child, 'message');
     this.child.send({ args: line, interrupted });
     const [ended] = (await answered) as [Ended];
@@ -44,18 +41,6 @@ export class Commands {
     if (ended.code !== code) throw new Error(`${args.join(' ')} ended with ${ended.code}: ${ended.stderr}`);
     const lines = ended.stdout.split('\n').filter((line) => line !== '');
     return lines.map((line) => JSON.parse(line) as unknown);
-  }
-
-  /** Returns the commands and options of a release's `commands.json` that `--help` no longer lists. */
-  async missingOptions(commands: Readonly<Record<string, readonly string[]>>): Promise<string[]> {
-    const missing: string[] = [];
-    for (const [command, flags] of Object.entries(commands)) {
-      const { stdout } = await this.run([...command.split(' ').filter(Boolean), '--help'], { bare: true });
-      if (!stdout.includes(`Usage: cadre ${command}`)) missing.push(command);
-      const listed = new Set(stdout.match(/(?<=^ {2}(?:-\w, )?)--[\w-]+/gm));
-      missing.push(...flags.filter((flag) => !listed.has(flag)).map((flag) => `${command} ${flag}`));
-    }
-    return missing;
   }
 
   async close(): Promise<void> {

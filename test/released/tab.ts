@@ -6,21 +6,21 @@ import {
   lastAssistantMessageIsCompleteWithApprovalResponses as hasResponses,
   lastAssistantMessageIsCompleteWithToolCalls as hasOutputs,
 } from 'ai';
+import type * as chat from 'cadre/chat';
 import type { ChatMessage } from 'cadre/http';
-import type { chat as released } from './b730a9a5/declarations';
 
 export type Handler = (request: Request) => Promise<Response>;
 
-/** A browser tab with `built`, a release's build of `cadre/chat`. It calls `handler` instead of the network. */
+/** A browser tab with `built`, a build of `cadre/chat`. It calls `handler` instead of the network. */
 export class Tab extends AbstractChat<ChatMessage> {
-  jobs: released.ChatJob[] = [];
-  /** The messages that wait for their turn. The build of b730a9a5 does not report them. */
+  jobs: chat.ChatJob[] = [];
+  /** The messages that wait for their turn. */
   waiting: ChatMessage[] = [];
-  readonly connection: ReturnType<typeof released.chatTransport>;
+  readonly connection: ReturnType<typeof chat.chatTransport>;
   readonly unfollow: () => void;
 
   constructor(built: object, handler: Handler, id: string, messages: ChatMessage[] = []) {
-    const { chatTransport } = built as typeof released;
+    const { chatTransport } = built as typeof chat;
     const state: ChatState<ChatMessage> = {
       status: 'ready',
       error: undefined,
@@ -35,10 +35,10 @@ export class Tab extends AbstractChat<ChatMessage> {
       api: 'http://app.test/api/chat',
       fetch: (url, options) => handler(new Request(url, options)),
     });
-    super({ id, state, transport, sendAutomaticallyWhen: (chat) => hasResponses(chat) || hasOutputs(chat) });
+    super({ id, state, transport, sendAutomaticallyWhen: (now) => hasResponses(now) || hasOutputs(now) });
     this.connection = transport;
     const listeners = {
-      onJobs: (jobs: released.ChatJob[]) => void (this.jobs = jobs),
+      onJobs: (jobs: chat.ChatJob[]) => void (this.jobs = jobs),
       onWaiting: (waiting: ChatMessage[]) => void (this.waiting = waiting),
     };
     this.unfollow = transport.follow(this, listeners);

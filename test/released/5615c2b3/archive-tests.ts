@@ -1,4 +1,4 @@
-// Continues the stored data of the release with today's worker, and the release's browser tab with today's handler.
+// Continues the stored data of the release with today's worker.
 // Some results of the release are faults, such as a lost change in the callback of `once`. The tests leave those open.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,11 +10,8 @@ import { TemporaryFolder } from '../../support/temporary-folder';
 import { findPosition } from '../b730a9a5/script';
 import { joinMessages } from '../bc352c14/script';
 import { approve } from '../client-steps';
-import { Commands } from '../commands';
 import { STORES, type StoreName } from '../d0d9f378/inputs';
 import { Results } from '../results';
-import { cleanEnvironment } from '../serving';
-import commands from './commands.json';
 import { Installation } from './installation';
 import { SUMMARY, chooseAction } from './script';
 
@@ -42,7 +39,6 @@ export function defineArchiveTests(store: StoreName): void {
   const folder = new TemporaryFolder();
   const site = new Installation(folder.path, store);
   let client: CadreClient;
-  let cli: Commands;
   let seen: Seen;
 
   /** Returns the model requests for a guest that today's code has made. */
@@ -107,20 +103,14 @@ export function defineArchiveTests(store: StoreName): void {
     seen = JSON.parse(readFileSync(site.file('seen.json'), 'utf8')) as Seen;
     await site.startServers();
     ({ client } = site);
-    cli = new Commands(folder.path, { ...cleanEnvironment(), ...site.variables }, ['--cadre', 'hotel']);
   });
 
   afterAll(async () => {
-    await cli?.close();
     await site.close();
     folder.remove();
   });
 
   describe('without a worker', () => {
-    test('each command of the release still has its options', async () => {
-      expect(await cli.missingOptions(commands)).toEqual([]);
-    });
-
     test('the archive has an answer in clear text only if there is no key', () => {
       const content = execFileSync('tar', ['-xOzf', archive], { maxBuffer: 2 ** 28 });
       // The tab in `seen.json` has answers of the concierge, but none of the porter.

@@ -1,6 +1,5 @@
 import { ChatSite } from '../chat-site';
 import { STORES, type StoreName } from '../d0d9f378/inputs';
-import * as builtChat from './built-chat';
 import { reply } from './script';
 
 /** Each task and each thread has its own user, with the same id. */
@@ -15,7 +14,7 @@ const chooseOptions = (thread: string) => ({
 /** The site for one entry of {@link STORES}. */
 export class Installation extends ChatSite {
   constructor(folder: string, store: StoreName) {
-    super(folder, { ...STORES[store], script: reply, builtChat, chooseOptions });
+    super(folder, { ...STORES[store], script: reply, chooseOptions });
   }
 
   /** The first word of `guest` is the name of the task. */

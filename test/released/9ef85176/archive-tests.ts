@@ -55,7 +55,7 @@ export function defineArchiveTests(store: StoreName): void {
     cli = new Commands(folder.path, { ...cleanEnvironment(), ...site.variables }, []);
     await site.startWorker();
     // The evaluation runs next to the tests, and its test reports a failure.
-    evaluated = site.startEvaluation().ready();
+    evaluated = site.startEvaluation(seen.evaluation).ready();
     evaluated.catch(() => undefined);
   });
 
@@ -220,7 +220,7 @@ export function defineArchiveTests(store: StoreName): void {
     await until(async () => (await client.budgets.read(seen.account)).state.used.calls === 3);
   });
 
-  test('cadre eval continues the evaluation, and pays only for the calls without a record', async () => {
+  test('cadre eval continues the evaluation by its id, and pays only for the calls without a record', async () => {
     const evaluation = await evaluated;
     expect(evaluation).toMatchObject({ id: seen.evaluation, score: 1, passed: true });
     expect(CASES.map(paid)).toEqual(MISSING_CALLS);

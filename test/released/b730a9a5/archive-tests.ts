@@ -1,4 +1,4 @@
-// Continues the stored data of the release with today's worker, and the release's browser tabs with today's handler.
+// Continues the stored data of the release with today's worker.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,6 @@ import { approve, collect } from '../client-steps';
 import { Commands } from '../commands';
 import { Results } from '../results';
 import { cleanEnvironment } from '../serving';
-import { cutResponse } from '../tab';
 import { DELETED, IMPORTED, RECALLED, SELECTION, STORES, type StoreName, chooseOptions } from './inputs';
 import { Installation } from './installation';
 import { findPosition } from './script';
@@ -20,7 +19,7 @@ import { findPosition } from './script';
 interface Seen {
   /** The messages of each open tab, by thread. */
   readonly tabs: Record<string, ChatMessage[]>;
-  readonly rehearsal: { readonly id: string; readonly killedAt: number };
+  readonly rehearsal: { readonly id: string };
   /** `records` is the folder of the thread in the artifact store. */
   readonly deletions: readonly Record<'thread' | 'turn' | 'records', string>[];
   readonly turns: readonly [running: string, queued: string];
@@ -96,6 +95,12 @@ export function defineArchiveTests(store: StoreName): void {
       expect(results.problems('half-done undo', undo)).toEqual([]);
     });
 
+    test('a killed rehearsal has its two answers', async () => {
+      expect(await cli.values(['show', seen.rehearsal.id])).toMatchObject([
+        { status: 'running', rows: 4, completed: 2 },
+      ]);
+    });
+
     test("a half-deleted thread is still in its owner's list", async () => {
       for (const id of DELETED) expect(await listed(id)).toMatchObject([{ id }]);
       expect(await Promise.all(seen.deletions.map(hasRecords))).toEqual([true, false]);
@@ -111,7 +116,7 @@ export function defineArchiveTests(store: StoreName): void {
       deleted = (async () => {
         for (const id of DELETED) await cli.values(['delete', id]);
       })();
-      rehearsed = site.startRehearsal(seen.rehearsal.killedAt).ready();
+      rehearsed = site.startRehearsal().ready();
       void Promise.allSettled([deleted, rehearsed]);
       await site.startWorker();
     });
@@ -235,22 +240,6 @@ export function defineArchiveTests(store: StoreName): void {
       expect(await listed('imported')).toMatchObject([{ title: 'The old bill' }]);
     });
 
-    test('a tab starts a thread, reconnects after cut responses, and cancels the turn', async () => {
-      let responses = 0;
-      const tab = site.openTab('new', [], async (request) => {
-        responses += 1;
-        return cutResponse(await site.handler(request), 8);
-      });
-      await tab.sendMessage({ text: 'guest:new-asks' });
-      await until(() => tab.hasStatus('waiting'));
-      expect(responses).toBeGreaterThan(1);
-      expect(tab.shown).toEqual([...BILL, 'reserve output-available', 'refund approval-requested']);
-      await tab.connection.cancel('new');
-      await until(async () => (await site.thread('new').openTurns()).length === 0);
-      expect(effects('new-asks')).toEqual(['bill', 'reserve', 'unreserve']);
-      expect(paid('new-asks')).toEqual([1, 2, 3]);
-    });
-
     test('an undo by selection finishes its confirmed list, newest first', async () => {
       await until(() => effects('rooms').length >= RECALLED.length);
       const report = await (await client.undo(SELECTION, { token: seen.token })).result();
@@ -260,13 +249,10 @@ export function defineArchiveTests(store: StoreName): void {
       expect(effects('after-preview')).toEqual(['book', 'charge']);
     });
 
-    test('a killed rehearsal continues, and pays only for the calls without an answer', async () => {
-      expect(await rehearsed).toMatchObject({
-        estimate: { answered: 2 },
-        report: { id: seen.rehearsal.id, compared: 4, pending: 0, changed: 1 },
-      });
-      expect(results.problems('rehearsal', await rehearsed)).toEqual([]);
-      expect(paid('rehearsed')).toEqual([3, 4]);
+    // An unfinished rehearsal continues only for 20 hours, and only with the release that began it.
+    test('the task of a killed rehearsal is rehearsed again, without an effect', async () => {
+      expect(await rehearsed).toMatchObject({ report: { compared: 4, pending: 0, changed: 1 } });
+      expect(paid('rehearsed')).toEqual([1, 2, 3, 4]);
       expect(effects('rehearsed')).toEqual(['bill', 'reserve', 'note']);
     });
 

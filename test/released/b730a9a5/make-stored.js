@@ -142,7 +142,7 @@ async function storeRehearsal(site) {
     isReached = true;
     return { kind: 'hang' };
   });
-  const program = site.startRehearsal(Date.now());
+  const program = site.startRehearsal();
   await Promise.race([program.ready(), until(() => isReached)]);
   await program.stop('SIGKILL');
   const workflows = await collect(site.client.temporal.workflow.list());

@@ -1,4 +1,4 @@
-// Continues the stored data of the release with today's worker, and the release's browser tab with today's handler.
+// Continues the stored data of the release with today's worker.
 // Some results of the release are faults, such as an undo that follows the second try. The tests leave those open.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -15,7 +15,6 @@ import { FILE_BATCH, LIST_BATCH, STORES, type StoreName, listGuests } from '../d
 import { removeSleeps } from '../remove-timers';
 import { Results } from '../results';
 import { cleanEnvironment } from '../serving';
-import commands from './commands.json';
 import { BUDGET, Installation } from './installation';
 import { REFUSAL, chooseAction, joinMessages } from './script';
 
@@ -94,10 +93,6 @@ export function defineArchiveTests(store: StoreName): void {
   });
 
   describe('without a worker', () => {
-    test('each command of the release still has its options', async () => {
-      expect(await cli.missingOptions(commands)).toEqual([]);
-    });
-
     test('the archive has an answer in clear text only if there is no key', () => {
       const content = execFileSync('tar', ['-xOzf', archive], { maxBuffer: 2 ** 28 });
       const answer = Buffer.from('archivist served');

@@ -1,6 +1,5 @@
 import { ChatSite } from '../chat-site';
 import { STORES, type StoreName } from '../d0d9f378/inputs';
-import * as builtChat from './built-chat';
 import { reply } from './script';
 
 const AGENTS: Record<string, string> = { chain: 'desk', remembers: 'host' };
@@ -13,7 +12,7 @@ const chooseOptions = (thread: string) => ({ agent: AGENTS[thread] ?? 'concierge
 /** The site for one entry of {@link STORES}. */
 export class Installation extends ChatSite {
   constructor(folder: string, store: StoreName) {
-    super(folder, { ...STORES[store], script: reply, builtChat, chooseOptions });
+    super(folder, { ...STORES[store], script: reply, chooseOptions });
   }
 
   async run(task: string, guest: string): Promise<unknown> {

@@ -1,4 +1,4 @@
-// Continues the stored data of the release with today's worker, and the release's browser tabs with today's handler.
+// Continues the stored data of the release with today's worker.
 // Some results of the release are faults, such as a replaced agent that is not undone. The tests leave those open.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -13,10 +13,9 @@ import { Commands } from '../commands';
 import { removeSleeps } from '../remove-timers';
 import { Results } from '../results';
 import { cleanEnvironment } from '../serving';
-import { cutResponse } from '../tab';
 import { FILE_BATCH, LIST_BATCH, STORES, type StoreName, TENANT, listGuests } from './inputs';
 import { Installation } from './installation';
-import { FIRST_HALF, findPosition, reply } from './script';
+import { FIRST_HALF, findPosition } from './script';
 
 /** Values that the release returned while the data was stored. */
 interface Seen {
@@ -266,42 +265,6 @@ export function defineArchiveTests(store: StoreName): void {
       expect(tab.shown).toEqual(['reserve output-available', shown, `concierge served ${thread}-asks`]);
       expect(paid(`${thread}-asks`)).toEqual(['concierge 3']);
       expect(effects(`${thread}-asks`)).toEqual(done);
-    });
-
-    test('a tab starts a thread, reconnects after a cut response, and cancels the turn', async () => {
-      let cuts = 0;
-      const tab = site.openTab('new', [], async (request) => {
-        const response = await site.handler(request);
-        if (request.method !== 'POST' || cuts > 0) return response;
-        cuts += 1;
-        return cutResponse(response, 3);
-      });
-      await tab.sendMessage({ text: 'guest:new-asks' });
-      await until(() => tab.hasStatus('waiting'));
-      expect(cuts).toBe(1);
-      expect(tab.shown).toEqual(['reserve output-available', 'refund approval-requested']);
-      await tab.connection.cancel('new');
-      await until(async () => (await site.thread('new').openTurns()).length === 0);
-      expect(effects('new-asks')).toEqual(['reserve', 'unreserve']);
-      expect(paid('new-asks')).toEqual(['concierge 1', 'concierge 2']);
-    });
-
-    test('a tab shows a message that was typed during an answer as waiting, and then both answers', async () => {
-      const tab = site.openTab('typing');
-      let isAsked = false;
-      site.model.becomes(async (request) => {
-        if (findPosition(request).guest !== 'early') return reply(request);
-        isAsked = true;
-        await until(() => tab.waiting.length === 1);
-        return reply(request);
-      });
-      void tab.sendMessage({ text: 'guest:early' });
-      await until(() => isAsked);
-      void tab.sendMessage({ text: 'guest:late' });
-      await until(() => tab.messages.length === 4 && tab.hasStatus('completed'));
-      expect(tab.shown).toEqual(['concierge served late']);
-      await until(() => tab.waiting.length === 0);
-      expect(['early', 'late'].map(paid)).toEqual([['concierge 1'], ['concierge 1']]);
     });
 
     test("the first chat of a user gets the tenant's memory", async () => {

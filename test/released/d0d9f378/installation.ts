@@ -1,11 +1,10 @@
 import { ChatSite } from '../chat-site';
-import * as builtChat from './built-chat';
 import { STORES, type StoreName, chooseOptions } from './inputs';
 import { reply } from './script';
 
 /** The site for one entry of {@link STORES}. */
 export class Installation extends ChatSite {
   constructor(folder: string, store: StoreName) {
-    super(folder, { ...STORES[store], script: reply, builtChat, chooseOptions });
+    super(folder, { ...STORES[store], script: reply, chooseOptions });
   }
 }

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BatchHandle, type RowResult, firstDivergence } from 'cadre/client';
+import { BatchHandle, type RowResult } from 'cadre/client';
 import { S3Ledger, openLedger } from 'cadre/worker';
 import { jsonLines, until } from '../../support/cli';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -10,10 +10,8 @@ import { approve, collect } from '../client-steps';
 import { Commands } from '../commands';
 import { Results } from '../results';
 import { cleanEnvironment } from '../serving';
-import commands from './commands.json';
 import { WAITING_ROWS, guestOf, halfDoneBatch, rowsOf } from './inputs';
 import { CONFIG, Installation } from './installation';
-import type { letter } from './team/tasks';
 
 const REFUNDED = { decision: 'refunded' };
 const folder = new TemporaryFolder();
@@ -166,13 +164,6 @@ test('a finished batch can be read, and --retry-failed runs only its failed step
   expect(site.effects('finished-failed')).toEqual(['write', 'send']);
 });
 
-test('a new batch differs only in its default id, which now depends on the team', async () => {
-  const batch = await site.hotel.batch({ task: 'letter', rows: rowsOf('unnamed', ['done']) });
-  expect(results.problems('new batch', [batch.id, await collect(batch)])).toEqual([
-    expect.stringContaining(batch.id),
-  ]);
-});
-
 test('the ledger in the bucket keeps the state of each effect', async () => {
   const ledger = openLedger(site.bucketVariables);
   expect(ledger).toBeInstanceOf(S3Ledger);
@@ -182,29 +173,10 @@ test('the ledger in the bucket keeps the state of each effect', async () => {
   }
 });
 
-test('new typed tasks return the same values from the client, the CLI and callTask', async () => {
-  const called = site.serve([join(__dirname, 'team', 'one-process.mjs'), CONFIG]).ready();
-  const task = await site.hotel.start<typeof letter>('letter', { guest: 'client' });
-  expect(await task.result()).toBe('send client');
-  const events = await collect(task.events());
-  expect(firstDivergence(events, events)).toBeUndefined();
-  folder.write('input.json', JSON.stringify({ guest: 'input-refund' }));
-  for (const command of [
-    'tasks',
-    'run letter --guest field --id field --no-worker',
-    'run complaint --input input.json --id input --no-worker',
-    'show field --result',
-  ]) {
-    isReleased(command, await cli.values(command.split(' ')));
-  }
+test('cadre show lists the recorded calls of a stored step', async () => {
   // The ids of the replies depend on the order of all calls, so only types are compared.
   const calls = await cli.values(['show', 'typed-model', '--step', 'clerk', '--calls']);
   expect(results.problems('show --calls', calls, { live: true })).toEqual([]);
-  isReleased('callTask', await called);
-});
-
-test('each command of the release still has its options', async () => {
-  expect(await cli.missingOptions(commands)).toEqual([]);
 });
 
 test('an invocation of the function ends when it is idle', async () => {

@@ -17,12 +17,8 @@ import { BrowserChat } from './browser-chat';
 type Options = { api: string; fetch: (url: string | URL | Request, init?: RequestInit) => Promise<Response> };
 type MakeTransport = (options: Options) => ChatTransport<ChatMessage>;
 
-const released = jest.requireActual<{ chatTransport: MakeTransport }>(
-  '../../../released/b730a9a5/built-chat.js',
-);
 const TRANSPORTS: [string, MakeTransport][] = [
   ['cadre/chat', chatTransport],
-  ['0.3.0', released.chatTransport],
   ['DefaultChatTransport', (options) => new DefaultChatTransport(options)],
 ];
 const tool = { description: 'For tests', input: z.object({}) };

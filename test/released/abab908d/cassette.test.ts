@@ -1,0 +1,39 @@
+// Replays a cassette that the release has recorded.
+import { join } from 'node:path';
+import { Cassette, callAgent } from 'cadre/testing';
+import { TemporaryFolder } from '../../support/temporary-folder';
+import { auditor, clerk, concierge } from './team/agents';
+
+const folder = new TemporaryFolder();
+const environment = { ...process.env };
+
+afterAll(() => {
+  process.env = environment;
+  folder.remove();
+});
+
+test('a cassette of the release answers all calls, with thinking blocks and a last allowed call', async () => {
+  const cassette = await Cassette.open(join(__dirname, 'cassette.json'), { mode: 'replay' });
+  Object.assign(process.env, {
+    ANTHROPIC_API_KEY: 'key-for-tests',
+    ANTHROPIC_BASE_URL: cassette.anthropic,
+    OPENAI_API_KEY: 'key-for-tests',
+    OPENAI_BASE_URL: cassette.openai,
+    EFFECTS: join(folder.path, 'effects.log'),
+  });
+  try {
+    const called = [
+      await callAgent(clerk, 'guest:taped'),
+      await callAgent(concierge, 'guest:taped'),
+      await callAgent(auditor, 'guest:taped'),
+    ];
+    expect(called.map(({ output }) => output)).toEqual([
+      'clerk served taped',
+      'concierge served taped',
+      { guest: 'taped' },
+    ]);
+    expect(called[2]?.decisions).toContainEqual(expect.objectContaining({ type: 'toolsEnded' }));
+  } finally {
+    await cassette.close();
+  }
+});
