@@ -1,0 +1,4 @@
+import { defineTeam } from 'cadre';
+import { options } from './options';
+
+export default defineTeam(options);
