@@ -1,6 +1,6 @@
 /**
- * `npm run release -- VERSION` sets the version, dates the changelog and marks the patches as released. It refuses while
- * a file of `test:long` lacks a pass for that version. It publishes and commits nothing.
+ * `npm run release -- VERSION` sets the version, raises the generation, dates the changelog and marks the patches as released.
+ * It refuses while a file of `test:long` lacks a pass for that version. It publishes and commits nothing.
  *
  * With `--test`, it runs the files that lack a pass instead. `--minutes N` stops that run, and the next one continues.
  */

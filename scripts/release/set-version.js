@@ -55,6 +55,11 @@ function listEdits(current, version) {
       to: `## From ${current} to ${version}\n`,
       isOptional: true,
     },
+    {
+      file: 'src/core/team/generation.ts',
+      from: /(?<=GENERATION = )\d+/,
+      to: (generation) => String(Number(generation) + 1),
+    },
     { file: patches, from: /: 'unreleased',/g, to: `: '${version}',`, isOptional: true },
   ];
 }

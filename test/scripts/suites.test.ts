@@ -191,6 +191,7 @@ describe('the release command', () => {
     'docs/getting-started.md',
     'docs/upgrading.md',
     'src/workflows/patches.ts',
+    'src/core/team/generation.ts',
   ];
   const release = (...args: string[]) => runScript('scripts/release.js', {}, args);
   const read = (file: string): string => readFileSync(join(checkout.path, file), 'utf8');
@@ -205,6 +206,7 @@ describe('the release command', () => {
     checkout.write('CHANGELOG.md', '## Unreleased\n[Upgrading](docs/upgrading.md#from-190)\n');
     checkout.write('docs/upgrading.md', '## From 1.9.0\n## From 1.8.0 to 1.9.0\n');
     checkout.write('src/workflows/patches.ts', "a: '1.9.0', b: 'unreleased', c: 'unreleased',");
+    checkout.write('src/core/team/generation.ts', 'export const GENERATION = 9;');
     checkout.write('test/a.long.test.ts', logging('a'));
   });
 
@@ -231,6 +233,7 @@ describe('the release command', () => {
     expect(read('CHANGELOG.md')).toMatch(/^## 1\.10\.0 - \d{4}-\d\d-\d\d\n.*#from-190-to-1100\)\n$/);
     expect(read('docs/upgrading.md')).toBe('## From 1.9.0 to 1.10.0\n## From 1.8.0 to 1.9.0\n');
     expect(read('src/workflows/patches.ts')).toBe("a: '1.9.0', b: '1.10.0', c: '1.10.0',");
+    expect(read('src/core/team/generation.ts')).toBe('export const GENERATION = 10;');
   });
 
   test('gives no pass to a file that `--minutes` has stopped', () => {
