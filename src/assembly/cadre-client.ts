@@ -86,6 +86,8 @@ import { startTaskWorkflow } from '../client/task/start-workflow';
 import { type ListedThread, listThreads } from '../features/thread/client/list-threads';
 import { Upload } from '../storage/copies/upload';
 import { warnOfOtherTeams } from '../client/other-teams';
+import { type AdoptOptions, type Adoption, adopt } from '../client/team-record/adopt';
+import { TeamGuard } from '../client/team-record/team-guard';
 import { UserKnowledge } from '../client/crdt/user-knowledge';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
@@ -98,6 +100,8 @@ export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions 
    * otherwise files in the data folder.
    */
   readonly artifacts?: ArtifactStore;
+  /** @internal True: do not check the team's record. */
+  readonly ignoresRecord?: boolean;
 }
 
 /** Options for starting a task. */
@@ -132,6 +136,7 @@ export class CadreClient extends DeprecatedMethods {
   readonly cadre: string;
   private readonly ids: 'slug' | 'opaque';
   readonly artifacts: ArtifactStore;
+  private readonly guard: TeamGuard | undefined;
   /** The leader of the cadre. */
   readonly leader: MethodGroup<Leader, 'read', 'watch' | 'resign'>;
   /** The circuit breakers that all workers share. */
@@ -157,14 +162,23 @@ export class CadreClient extends DeprecatedMethods {
   /** Uses a Temporal client. The caller must close it. */
   constructor(client: Client, options: Omit<CadreClientOptions, keyof ConnectionFlags> = {}) {
     super();
-    warnOfUnknown('CadreClient', options, { cadre: true, ids: true, artifacts: true, ...EXTENSION_FIELDS });
+    warnOfUnknown('CadreClient', options, {
+      cadre: true,
+      ids: true,
+      artifacts: true,
+      ignoresRecord: true,
+      ...EXTENSION_FIELDS,
+    });
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
     this.cadre = cadre;
-    const temporal = extendClient(client, options, cadre);
+    const extended = extendClient(client, options, cadre);
+    this.guard = options.ignoresRecord ? undefined : TeamGuard.of(extended, cadre);
+    const temporal = this.guard?.client ?? extended;
     const keyring = keyringOf(temporal);
     this.temporal = temporal;
     this.ids = options.ids ?? (keyring === undefined ? 'slug' : 'opaque');
-    this.artifacts = encryptArtifacts(options.artifacts ?? openArtifacts(), keyring);
+    const artifacts = encryptArtifacts(options.artifacts ?? openArtifacts(), keyring);
+    this.artifacts = this.guard?.guardStore(artifacts) ?? artifacts;
     this.leader = methodGroup(new Leader(temporal, cadre), 'read', 'watch', 'resign');
     this.breakers = methodGroup(new TemporalBreakers(temporal, cadre), 'list', 'read', 'watch', 'operate');
     this.budgets = methodGroup(new TemporalBudgets(temporal, cadre, this.artifacts), 'list', 'read');
@@ -183,6 +197,7 @@ export class CadreClient extends DeprecatedMethods {
       const { namespace } = temporal.options;
       const user = new UserKnowledge(this.artifacts, { namespace, cadre, tenant: given.tenant, field, id });
       user.onResult = (isEmpty) => warnOfOtherTeams(this, 'memories', isEmpty);
+      user.beforeDelete = async () => this.guard?.checkDeletion();
       return user;
     };
     this.knowledge = Object.assign(shared, { per });
@@ -209,6 +224,7 @@ export class CadreClient extends DeprecatedMethods {
       cadre: true,
       ids: true,
       artifacts: true,
+      ignoresRecord: true,
       ...EXTENSION_FIELDS,
     });
     const extensions = extensionsIn(options);
@@ -481,6 +497,7 @@ export class CadreClient extends DeprecatedMethods {
    * after an error. Needs a worker only to stop and undo the unfinished turns and jobs of a thread. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
    */
   async delete(id: string, options: DeleteOptions = {}): Promise<Deletion> {
+    await this.guard?.checkDeletion();
     const { deleteById } = require('../features/deletion/client/delete') as typeof deleting;
     return deleteById(this, id, options).catch(async (error: unknown) => {
       if (isCadreError(error) && error.type === 'TaskNotFound' && options.kind !== 'task')
@@ -497,12 +514,25 @@ export class CadreClient extends DeprecatedMethods {
    * await client.erase({ owner: 'ada', memories: [{ field: 'user.id', id: 'ada' }] });
    */
   async erase(options: EraseOptions): Promise<Erasure> {
+    if (!options?.preview) await this.guard?.checkDeletion();
     return (require('../features/deletion/client/erase') as typeof erasing).erase(this, options);
   }
 
   /** Lists old tasks, batches and threads. With `remove`, deletes them like {@link delete}. Throws InputInvalid. */
   async prune(options: PruneOptions): Promise<PruneReport> {
+    if (options?.remove) await this.guard?.checkDeletion();
     return (require('../features/deletion/client/prune') as typeof pruning).prune(this, options);
+  }
+
+  /**
+   * Returns the team's record, and the reasons why it refuses this process. With `confirm`, it first adopts this client's
+   * store, ends the encryption or lowers the generation. Needs no worker. Throws InputInvalid.
+   *
+   * @example
+   * await client.adopt({ confirm: ['store'] });
+   */
+  async adopt(options: AdoptOptions = {}): Promise<Adoption> {
+    return adopt(this.temporal, this.cadre, this.artifacts, options);
   }
 
   /**

@@ -61,6 +61,8 @@ import { recordsAllWork } from '../activities/definition/model-agent-mark';
 import { DeathWatch } from '../workers/deaths/death-watch';
 import { endLostAttempts } from '../workers/deaths/end-lost-attempts';
 import { MemoryLedger } from '../storage/ledger/memory-ledger';
+import { requestAdmission, waitForAdmission } from '../workers/admission/admission';
+import { refuseDefaultFolder } from '../workers/admission/default-folder';
 import { testHooks } from '../workers/test-hooks';
 
 interface WorkerStart {
@@ -73,6 +75,8 @@ interface WorkerStart {
 export class CadreWorker {
   /** @internal Returns the time in ms until the deadline of the worker's function. It limits the last reports. */
   timeLeft = (): number => Infinity;
+  /** @internal Reports why the worker waits before its first poll. */
+  onWait = (reason: string): void => Runtime.instance().logger.warn(reason);
 
   private constructor(
     private readonly members: readonly WorkerPart[],
@@ -93,7 +97,7 @@ export class CadreWorker {
     private readonly deaths: DeathWatch,
   ) {}
 
-  /** @internal Calls `listener` when the worker has first reached its store, or at once if it has. */
+  /** @internal Calls `listener` when the worker has reached its store and the record has accepted it, or at once. */
   onReady(listener: () => void): void {
     if (this.start.isReady) listener();
     else this.start.onReady = listener;
@@ -112,7 +116,8 @@ export class CadreWorker {
   /**
    * Creates a worker. Throws NameInvalid, LedgerNotShared or an error of Temporal. Throws ConfigInvalid if
    * two agents have the same name, a pool has no agents, a workflow or activity has a name that Cadre uses,
-   * or the lease is out of range.
+   * the lease is out of range, or the store is the default folder while Temporal is on another machine. Throws
+   * StoreMismatch, EncryptionKeyMissing or ReleaseOutdated if the worker disagrees with the team's record.
    */
   static async create(given: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
     const { present = { term: undefined }, skipsTime = false } = testHooks.get(given) ?? {};
@@ -127,6 +132,8 @@ export class CadreWorker {
         'ConfigInvalid',
         `Expected \`lease\` as 1,500 to 600,000 ms, got ${JSON.stringify(lease)}`,
       );
+    const usesRecord = options.ignoresRecord !== true && !testHooks.has(given);
+    if (usesRecord) refuseDefaultFolder(options.artifacts, address);
     checkSdk();
     checkNodeMembers();
     // The main pool runs the tasks of a batch's rows.
@@ -227,6 +234,11 @@ export class CadreWorker {
     await telemetry.open();
     const sweeps = roles.includes('workflows') && options.sweep !== false;
     const start: WorkerStart = { isReady: false, storeGate };
+    const reportReady = (): void => {
+      if (start.isReady) return;
+      start.isReady = true;
+      start.onReady?.();
+    };
     const makeParts = async (): Promise<WorkerPart[]> => {
       const [leading, serving] = await Promise.all([
         roles.includes('leader') ? leaderMembers(settled) : [],
@@ -236,8 +248,7 @@ export class CadreWorker {
       // Throttles run on the queue of the breakers, and must renew the permits of agents during the grace.
       const ofThrottles = serving[queues.indexOf(breakersQueue(cadre))];
       const ofAgents = serving.filter((part) => part !== ofThrottles);
-      start.isReady = true;
-      start.onReady?.();
+      reportReady();
       return [
         telemetry,
         ...leading,
@@ -257,21 +268,32 @@ export class CadreWorker {
     const runsModelAgents = roles.includes('agents') && options.agents.some(recordsAllWork);
     // The work of a test ends with its process.
     const isTest = options.ledger instanceof MemoryLedger;
-    // Temporal prepares the retries of a dead worker's attempts while the workflow thread starts.
-    if (options.lifetime === undefined && runsModelAgents && !isTest) await deaths.open();
-    const parts = storeGate.isOpen
-      ? await makeParts().catch(async (error: unknown) => {
-          deaths.close();
-          await telemetry.close();
-          throw error;
-        })
-      : [new WaitingParts(storeGate, makeParts)];
+    const admit = async (): Promise<void> => {
+      if (!usesRecord) return;
+      await waitForAdmission(settled, stopping.signal, (reason) => {
+        worker.onWait(reason);
+        // A rolling deployment stops the old workers only when the new ones are ready.
+        void telemetry.run();
+        reportReady();
+      });
+    };
+    const startParts = async (): Promise<WorkerPart[]> => {
+      const mayPoll = storeGate.isOpen && (!usesRecord || (await requestAdmission(settled)).length === 0);
+      // Temporal prepares the retries of a dead worker's attempts while the workflow thread starts.
+      if (options.lifetime === undefined && runsModelAgents && !isTest) await deaths.open();
+      return mayPoll ? makeParts() : [new WaitingParts(storeGate, admit, makeParts)];
+    };
+    const parts = await startParts().catch(async (error: unknown) => {
+      deaths.close();
+      await telemetry.close();
+      throw error;
+    });
     const members: WorkerPart[] = [
       storeGate,
       ...parts,
       { run: () => Promise.resolve(), shutdown: () => stopping.abort() },
     ];
-    return new CadreWorker(
+    const worker: CadreWorker = new CadreWorker(
       members,
       queues.filter((queue) => queue !== breakersQueue(cadre)),
       roles,
@@ -285,11 +307,14 @@ export class CadreWorker {
       start,
       deaths,
     );
+    return worker;
   }
 
   /**
-   * Runs until {@link shutdown}, then resolves. Takes no work before it has reached its database or bucket. Rejects if a Temporal worker fails, and with LedgerNotShared
-   * if a worker on another machine has started at the same time.
+   * Runs until {@link shutdown}, then resolves. Takes no work before it has reached its database or bucket, and
+   * before the workers of an older release have stopped. After such a wait, it rejects like {@link create} if it disagrees
+   * with the team's record. Rejects if a Temporal worker fails, and with LedgerNotShared if a worker on another machine
+   * has started at the same time.
    */
   async run(): Promise<void> {
     const stopContaining = containStrayRejections();

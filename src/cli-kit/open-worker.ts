@@ -79,6 +79,7 @@ export async function openWorker<Result>(
         ...workerOptions(config),
         artifacts: openArtifacts(),
         ledger: openLedger(),
+        ignoresRecord: config.file === undefined,
         ...omitUndefined({ deployment, metrics, concurrency: flags.concurrency }),
         localLedger: flags.localLedger === true,
         shutdownGrace: flags.grace * 1000,

@@ -26,6 +26,8 @@ const USAGE: ReadonlySet<string> = new Set<FailureType>([
   'NameInvalid',
   'ConfigInvalid',
   'LedgerNotShared',
+  'StoreMismatch',
+  'ReleaseOutdated',
   'DocumentsUnreadable',
   'AgentUnknown',
   'PlanMissing',

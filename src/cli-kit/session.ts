@@ -8,6 +8,7 @@ import {
 } from '../client/connection/connection';
 import { hasAttentionAttribute } from '../client/task/attention-attribute';
 import { CadreClient } from '../assembly/cadre-client';
+import { isCadreError } from '../core/errors/failures';
 import { validName } from '../core/naming/names';
 import { cacheFolder, dataFolder } from '../storage/folders';
 import { type LoadedConfig, importConfig } from '../assembly/config';
@@ -84,28 +85,47 @@ async function withWebUi(to: ResolvedConnection): Promise<ResolvedConnection & {
   return uiUrl === undefined ? to : { ...to, uiUrl };
 }
 
+/** Returns the client of a command. Without a configuration and `--cadre`, it has no team whose record it could check. */
+export function createClient(temporal: Client, config: LoadedConfig, flags: CommonFlags): CadreClient {
+  const ignoresRecord = config.file === undefined && flags.cadre === undefined;
+  return new CadreClient(temporal, { cadre: config.cadre, ignoresRecord, ...extensionsIn(config) });
+}
+
 /** Connects to the server that is configured or running. Throws ServerUnreachable. */
 export async function openSession(flags: CommonFlags): Promise<Session & AsyncDisposable> {
   const config = await configOf(flags);
   const { at, temporal } = await connectToServer(flags, config);
-  const client = new CadreClient(temporal, { cadre: config.cadre, ...extensionsIn(config) });
+  const client = createClient(temporal, config, flags);
   const close = (): Promise<void> => client.close();
   return { client, config, at, close, [Symbol.asyncDispose]: close };
 }
 
-/** Returns a client for commands that use only the artifact store. It never connects, so no server needs to run. */
+/** Returns a client for commands that use only the artifact store. No server needs to run, but if one answers, the client checks the team's record. */
 export async function openStoreClient(
   flags: CommonFlags,
 ): Promise<Pick<Session, 'client' | 'close'> & AsyncDisposable> {
   const config = await configOf(flags);
+  const temporal = await connectIfRunning(flags, config);
+  const client = temporal ? createClient(temporal, config, flags) : createOfflineClient(config, flags);
+  const close = (): Promise<void> => client.close();
+  return { client, close, [Symbol.asyncDispose]: close };
+}
+
+async function connectIfRunning(flags: CommonFlags, config: LoadedConfig): Promise<Client | undefined> {
+  const { configured } = resolveConnection(connectionFlags(flags));
+  if (!configured && (await findListeners({ dataFolder: dataFolder() })).length === 0) return undefined;
+  try {
+    return (await connectToServer(flags, config)).temporal;
+  } catch (error) {
+    if (isCadreError(error) && error.type === 'ServerUnreachable') return undefined;
+    throw error;
+  }
+}
+
+function createOfflineClient(config: LoadedConfig, flags: CommonFlags): CadreClient {
   const { address, namespace } = resolveConnection(connectionFlags(flags));
-  const connection = Connection.lazy({ address });
-  const options = { cadre: config.cadre, ...extensionsIn(config) };
-  return {
-    client: new CadreClient(new Client({ connection, namespace }), options),
-    close: () => connection.close(),
-    [Symbol.asyncDispose]: () => connection.close(),
-  };
+  const temporal = new Client({ connection: Connection.lazy({ address }), namespace });
+  return new CadreClient(temporal, { cadre: config.cadre, ignoresRecord: true, ...extensionsIn(config) });
 }
 
 /** Connects to the server that is configured or running. If there is none, starts one. */
@@ -120,7 +140,7 @@ export async function openSessionWithServer(
   const server = await startServer(to, output, signal);
   const at = { ...to, address: server.address, uiUrl: server.uiUrl };
   try {
-    const client = new CadreClient(await connect(at), { cadre: config.cadre, ...extensionsIn(config) });
+    const client = createClient(await connect(at), config, flags);
     // Ask now, so that the start of a task does not have to wait for the answer.
     void hasAttentionAttribute(client.temporal);
     return { client, config, at, server, close: () => client.close() };

@@ -45,11 +45,14 @@ async function startWorker(
     client: client.temporal,
     namespace: at.namespace,
     artifacts: client.artifacts,
+    ignoresRecord: file === undefined,
     ...workerOptions(config),
     ...options,
   });
   const from = file === undefined ? '' : ` (${file})`;
   const names = listOwnAgents(agents).join(', ');
+  // The log of this worker shows only errors.
+  worker.onWait = (reason) => output.warn(`${reason}.`);
   worker.onReady(() => output.confirm(`worker ready on ${worker.queues.join(', ')}: ${names}${from}`));
   return worker;
 }

@@ -278,6 +278,11 @@ const GROUPS: Readonly<Record<string, Commands>> = {
       description: 'list or delete old tasks, batches and threads',
       load: async () => (await import('../features/deletion/cli/delete.js')).pruneCommand,
     },
+    adopt: {
+      usage: '[options] [parts...]',
+      description: "show the team's record, or make it accept another store, no key or an older release",
+      load: async () => (await import('./commands/adopt.js')).adoptCommand,
+    },
     'move-storage': {
       usage: '[options]',
       description: 'copy the data of a stopped team to PostgreSQL',

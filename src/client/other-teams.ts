@@ -7,6 +7,7 @@ import { DEFAULT_CADRE } from '../core/naming/names';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { layersOf } from '../storage/encryption/overlay';
 import { type SampledThread, StoreSample, type TeamName, isThreadOf } from '../storage/sample-teams';
+import { locationOf } from '../storage/store-id';
 import { within } from '../util/waiting';
 import { NOT_A_SERVICE } from './listing/listed';
 
@@ -215,12 +216,6 @@ function checksOf(client: TeamClient): Checks {
   const checks = byTeam.get(team) ?? { settled: new Set() };
   byTeam.set(team, checks);
   return checks;
-}
-
-function locationOf(store: object): string | undefined {
-  const { folder, location, database } = store as Record<string, unknown>;
-  const found = location ?? folder ?? (database as { readonly location?: unknown } | undefined)?.location;
-  return typeof found === 'string' ? found : undefined;
 }
 
 function teamOf({ temporal, cadre }: TeamClient): TeamName {

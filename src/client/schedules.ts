@@ -32,6 +32,7 @@ import { reportLostServer } from './connection/lost-server';
 import { mapConcurrently } from '../util/map-concurrently';
 import { fairnessOf } from '../core/task/task-scope';
 import { opaquePriority } from '../core/naming/opaque-names';
+import { guardOf } from './team-record/team-guard';
 import { keyringOf } from './extensions/extend-client';
 import { escapedLine } from '../core/text/details-text';
 
@@ -85,6 +86,7 @@ export class Schedules {
    * paused. Safe to repeat. Checks all inputs before the first change. Throws ConfigInvalid, InputTooLarge.
    */
   async apply(tasks: readonly SchedulableTask[]): Promise<ScheduleChange[]> {
+    await guardOf(this.client)?.checkKey();
     const wanted = new Map<string, ScheduleOptions>();
     for (const { name, schedule } of tasks) {
       if (schedule === undefined) continue;

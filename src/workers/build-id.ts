@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
+import { GENERATION } from '../core/team/generation';
 import { builtFunction } from '../util/built-function';
 import { teamHash } from './hashes/team-hash';
 import { DIST, PACKAGE } from '../util/package-folders';
@@ -28,13 +29,13 @@ export function buildId(): string {
 }
 
 /**
- * Returns the identity that Temporal shows for a worker of this process: `pid@host/build/team`. The client's
- * `parseIdentity` parses it.
+ * Returns the identity that Temporal shows for a worker of this process: `pid@host/build/team/gGENERATION`.
+ * The client's `parseIdentity` parses it.
  */
 export function workerIdentity(agents: readonly AnyAgent[], tasks?: readonly Task[]): string {
   const { team, model } = builtFunction ?? {};
   const isTeamBuilt = model === (process.env['CADRE_MODEL'] ?? '');
-  return `${process.pid}@${hostname()}/${buildId()}/${isTeamBuilt ? team : teamHash(agents, tasks)}`;
+  return `${process.pid}@${hostname()}/${buildId()}/${isTeamBuilt ? team : teamHash(agents, tasks)}/g${GENERATION}`;
 }
 
 /** Returns the bundle without its source map, which contains paths of the machine that built it. */

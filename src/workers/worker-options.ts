@@ -94,8 +94,8 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   /** @internal Like `onTerm`, but the election may sleep. */
   readonly logTerm?: (term: number, change: TermChange) => void;
   /**
-   * Identity that Temporal shows for the worker. Default: `pid@host/build/team`, where `team` is a hash of
-   * the agents.
+   * Identity that Temporal shows for the worker. Default: `pid@host/build/team/gGENERATION`, where `team` is a hash
+   * of the agents. The next release of Cadre does not wait for a worker with another identity.
    */
   readonly identity?: string;
   /**
@@ -120,6 +120,8 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
    * does. Default: true.
    */
   readonly sweep?: boolean;
+  /** @internal True: neither write nor check the team's record. */
+  readonly ignoresRecord?: boolean;
   /** @internal True for a team that Cadre has defined, whose defaults cause no warning. */
   readonly isPrivate?: boolean;
   /**
@@ -222,6 +224,7 @@ export function warnOfOptions(
     activities: true,
     concurrency: true,
     sweep: true,
+    ignoresRecord: true,
     isPrivate: true,
     lifetime: true,
     shutdownGrace: true,

@@ -256,14 +256,14 @@ describe('events', () => {
   });
 });
 
-test('without the workers’ artifact store, a large output is reported as missing, with a hint', async () => {
+test('without the workers’ artifact store, a large output is refused, with a hint', async () => {
   const task = await begin('elsewhere', [step('a', 'large')]);
   await task.result();
   const folder = new TemporaryFolder();
   const stranger = new CadreClient(client.temporal, { artifacts: new FileArtifactStore(folder.path) });
   for (const ask of [() => stranger.task('elsewhere').result(), () => stranger.task('elsewhere').outputs()]) {
     await expect(ask()).rejects.toMatchObject({
-      type: 'ArtifactMissing',
+      type: 'StoreMismatch',
       fix: expect.stringContaining('CADRE_ARTIFACTS') as string,
     });
   }

@@ -146,7 +146,8 @@ export async function loaded(artifacts: ArtifactStore, stored: Stored): Promise<
   try {
     return { kind: 'value', value: await load(artifacts, stored) };
   } catch (error) {
-    if (!isArtifactReference(stored) || !isCadreError(error) || error.type !== 'ArtifactMissing') throw error;
+    const isMissing = isCadreError(error) && ['ArtifactMissing', 'StoreMismatch'].includes(error.type);
+    if (!isArtifactReference(stored) || !isMissing) throw error;
     return { kind: 'missing', artifact: stored.artifact, bytes: stored.bytes };
   }
 }

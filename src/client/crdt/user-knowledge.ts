@@ -25,6 +25,8 @@ export class UserKnowledge {
   private readonly store: UserStore;
   /** @internal Runs after a read or a deletion. `isEmpty`: the user had no values. */
   onResult?: (isEmpty: boolean) => Promise<void>;
+  /** @internal Rejects if the client may not delete. */
+  beforeDelete?: () => Promise<void>;
 
   /** Throws InputInvalid. */
   constructor(
@@ -97,6 +99,7 @@ export class UserKnowledge {
    * cannot delete.
    */
   async delete(): Promise<void> {
+    await this.beforeDelete?.();
     const { hadValues } = await this.store.delete(randomUUID());
     await this.onResult?.(!hadValues);
   }

@@ -103,13 +103,17 @@ interface WorkerIdentity {
   readonly build: string;
   /** Hash of the worker's agents. Absent for workers of version 0.1.0. */
   readonly team?: string;
+  /** Absent for workers up to version 0.7.0. */
+  readonly generation?: number;
 }
 
-/** Parses the identity of a Cadre worker, `pid@host/build/team`. Returns undefined for other workers. */
+/** Parses the identity of a Cadre worker, `pid@host/build/team/gGENERATION`. Returns undefined for other workers. */
 export function parseIdentity(identity: string): WorkerIdentity | undefined {
-  const [, pid, host, build, team] = /^(\d+)@([^/]*)\/([^/]+)(?:\/(.+))?$/.exec(identity) ?? [];
+  const [, pid, host, build, team, digits] =
+    /^(\d+)@([^/]*)\/([^/]+)(?:\/(.+?)(?:\/g(\d+))?)?$/.exec(workerOf({ identity })) ?? [];
   if (pid === undefined || host === undefined || build === undefined) return undefined;
-  return { pid: Number(pid), host, build, ...omitUndefined({ team }) };
+  const generation = digits === undefined ? undefined : Number(digits);
+  return { pid: Number(pid), host, build, ...omitUndefined({ team, generation }) };
 }
 
 function isAlive(pid: number): boolean {

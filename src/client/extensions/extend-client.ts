@@ -66,6 +66,13 @@ export function extendClient(client: Client, options: TemporalExtensions, cadre:
   return extended;
 }
 
+/** Makes `view` count as extended like `client`, and returns it. */
+export function inheritExtensions(client: Client, view: Client): Client {
+  const plain: Extended = { original: client, extensions: {}, keyring: undefined };
+  extendedClients.set(view, extendedClients.get(client) ?? plain);
+  return view;
+}
+
 /** Returns the extensions that {@link extendClient} applied to `client`. */
 export function extensionsOf(client: Client): TemporalExtensions {
   return extendedClients.get(client)?.extensions ?? {};

@@ -74,6 +74,14 @@ export const FAILURES = {
     retryable: true,
     fix: 'Make sure that this machine can reach and write to the artifact store (CADRE_ARTIFACTS). `cadre doctor` shows the problem.',
   },
+  StoreMismatch: {
+    retryable: false,
+    fix: "Set CADRE_ARTIFACTS to the team's store, or restore its backup. To continue with this store instead, run `cadre adopt store`.",
+  },
+  ReleaseOutdated: {
+    retryable: false,
+    fix: "Install the release of Cadre that the team's workers use. To return to this release instead, run `cadre adopt generation`.",
+  },
   EncryptionKeyMissing: {
     retryable: true,
     fix: 'Add the key to CADRE_ENCRYPTION_KEYS or `encryptionKeys`, for all workers and clients. No data was lost.',

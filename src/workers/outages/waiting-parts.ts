@@ -1,7 +1,7 @@
 import type { StoreGate } from './store-gate';
 import type { WorkerPart } from '../worker-parts';
 
-/** The parts of a worker that could not reach its store at the start. They are made later, so Temporal sees no poll before. */
+/** The parts of a worker that must wait for its store or for another release. They are made later, so Temporal sees no poll before. */
 export class WaitingParts implements WorkerPart {
   private parts: readonly WorkerPart[] = [];
   private isStopped = false;
@@ -9,6 +9,7 @@ export class WaitingParts implements WorkerPart {
 
   constructor(
     private readonly gate: StoreGate,
+    private readonly waitForAdmission: () => Promise<void>,
     private readonly make: () => Promise<readonly WorkerPart[]>,
   ) {}
 
@@ -19,6 +20,7 @@ export class WaitingParts implements WorkerPart {
         this.gate.onOpen(resolve);
       });
     }
+    if (!this.isStopped) await this.waitForAdmission();
     if (this.isStopped) return;
     this.parts = await this.make();
     // Only a run releases a Temporal worker, so the parts also run if the shutdown came while they were made.

@@ -183,7 +183,8 @@ test('a client whose converter already encrypts, like that of an activity, write
 // A worker that stops while it polls can lose an attempt, so these tests depend on timing.
 test.each([
   ['a wrong key', WRONG],
-  ['no key', {}],
+  // The record only refuses workers at their start, so one without a key may still run.
+  ['no key', { ignoresRecord: true }],
 ])('a worker with %s uses up no attempt and loses no checkpoint', async (_name, keys) => {
   seen.length = 0;
   await stage.worker({ ...RIGHT, roles: ['leader', 'workflows'] });

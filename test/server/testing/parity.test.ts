@@ -424,6 +424,7 @@ const ROWS: readonly Row[] = [
   limit('delete', async (client) => (await client.delete('heard')) !== undefined, true),
   limit('erase', async (client) => (await client.erase({ owner: 'ada' })) !== undefined, true),
   row('prune', async (client) => (await client.prune({ olderThan: '400 days' })) !== undefined, true),
+  row('adopt', async (client) => (await client.adopt()).differences, []),
   limit('schedules.apply', (client) => client.schedules.apply(TEAM.tasks ?? []), [has({ task: 'daily' })]),
   limit(
     'schedules.list',

@@ -12,6 +12,9 @@ import type { WorkerFlags } from '../../../cli-kit/options/worker-flags';
 import { withRepairWorker } from '../../../cli-kit/repair/with-repair-worker';
 import { hasWorker, withWorker } from '../../../cli-kit/with-worker';
 import { warnWithoutWorker } from '../../../cli-kit/no-worker-warning';
+import { unlessNotFound } from '../../../client/connection/grpc-status';
+import { isCadreError } from '../../../core/errors/failures';
+import { checkStoreId } from '../../../storage/store-id';
 import { pollFor } from '../../../util/waiting';
 import { refuseMapped } from '../client/refuse-mapped';
 
@@ -26,6 +29,12 @@ export async function cancelBatch(
   output: Output,
 ): Promise<number> {
   const { id } = batch;
+  try {
+    await checkStoreId(session.client.artifacts);
+  } catch (error) {
+    if (undo || !isCadreError(error) || error.type !== 'StoreMismatch') throw error;
+    return cancelWithoutStore(batch, output);
+  }
   let status = await batch.status();
   if (undo) refuseMapped(id, status.mappedBy);
   // A batch of 0.1.0+2 could complete before the tasks of its rows.
@@ -60,6 +69,15 @@ export async function cancelBatch(
   } else if (cancelRequested) output.line(`The batch has completed: ${formatRows(status)}.`);
   output.value({ batch: id, cancelRequested, ...status, halfDone, undo: report });
   return report !== undefined && report.waiting.length + report.failed.length > 0 ? EXIT.failed : EXIT.done;
+}
+
+/** A machine without the team's store can stop the batch, but cannot read its rows. */
+async function cancelWithoutStore(batch: BatchHandle, output: Output): Promise<number> {
+  const cancelRequested = await batch.cancel().then(() => true, unlessNotFound);
+  output.line(cancelRequested ? `Asked the batch ${batch.id} to stop.` : `${batch.id} has ended already.`);
+  output.warn("Its rows are not shown, because this process does not have the team's store.");
+  output.value({ batch: batch.id, cancelRequested: cancelRequested === true });
+  return EXIT.done;
 }
 
 function waitForStop(batch: BatchHandle): Promise<BatchStatus> {

@@ -20,6 +20,7 @@ import type { Keyring } from '../../../storage/encryption/keyring';
 import { layersOf } from '../../../storage/encryption/overlay';
 import { kindOfLine, looksSealed, openLines, sealLines } from '../../../storage/encryption/sealed-lines';
 import { folderError } from '../../../storage/disk/folder-error';
+import { checkStoreId } from '../../../storage/store-id';
 import { syncFolder } from '../../../storage/disk/sync-folder';
 
 /** The end of the lines that a reader has seen. */
@@ -68,7 +69,9 @@ export function openJournal(
   const parts =
     artifacts instanceof FileArtifactStore
       ? new EncryptedParts(
-          new FileParts(join(artifacts.folder, recordPath(name)), keyring !== undefined, repeat),
+          new FileParts(join(artifacts.folder, recordPath(name)), keyring !== undefined, repeat, () =>
+            checkStoreId(artifacts),
+          ),
           keyring,
           name,
         )
@@ -235,9 +238,11 @@ class FileParts implements Parts {
     private readonly folder: string,
     private readonly isEncrypted: boolean,
     private readonly repeat: RepeatRequest,
+    private readonly beforeRead: () => Promise<void>,
   ) {}
 
   async read(after?: JournalPosition): Promise<Excerpt<string>> {
+    await this.beforeRead();
     const names = await this.names();
     if (after !== undefined && after.part === names.at(-1)) return this.readRest(after);
     let all = '';

@@ -1,12 +1,10 @@
-import { CadreClient } from '../../../assembly/cadre-client';
 import type { CadreWorker } from '../../../assembly/cadre-worker';
 import type { LoadedConfig } from '../../../assembly/config';
 import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli-kit/open-worker';
 import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import type { Output } from '../../../cli-kit/output';
-import { configOf } from '../../../cli-kit/session';
+import { configOf, createClient } from '../../../cli-kit/session';
 import { findOperatorWaits } from '../../../models/tools/operator-waits';
-import { extensionsIn } from '../../../storage/temporal-extensions';
 import { WorkflowThreads } from '../../../workers/bundle/workflow-worker-threads';
 import { openPage } from '../../workbench/cli/page';
 import { listWorkflowModules } from './workflow-modules';
@@ -30,7 +28,7 @@ export async function serveProject(
   // A plugin may change the settings of a thread.
   const options = { ...flags, grace: DEFAULT_GRACE, ...(config.plugins === undefined && { threads }) };
   await openWorker(options, config, output, async ({ worker, at, temporal }) => {
-    const client = new CadreClient(temporal, { cadre: config.cadre, ...extensionsIn(config) });
+    const client = createClient(temporal, config, flags);
     const page = await openPage({ client, config, at }, { ...access, port: 0 });
     reportReady(worker, config, at.address, output, page.link());
     report({ type: 'ready', pagePort: page.port, thread: threads.settings });

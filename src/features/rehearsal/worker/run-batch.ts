@@ -80,6 +80,7 @@ async function runWorker(
       artifacts,
       ledger: new MemoryLedger(),
       localLedger: true,
+      ignoresRecord: true,
       roles: ['workflows', 'agents'],
       leadership: 'server',
       deployment: NO_DEPLOYMENT,

@@ -1,4 +1,5 @@
 // The commands, with a worker process and a model.
+import { join } from 'node:path';
 import type { ScriptedModel } from '../../../../src/testing';
 import { SECRET, modelEnvironment, startModel, writeTeam } from '../../../server/telemetry/team';
 import { until } from '../../../support/cli';
@@ -45,5 +46,7 @@ test('a deleted thread and a pruned task leave no file in the artifact store', a
   const { stdout, stderr } = await stage.run(['prune', '--older-than', '0s', '--yes', '--json']);
   expect(JSON.parse(stdout)).toMatchObject({ deletions: [{ id: 'order', kept: [] }], failed: [] });
   expect(stderr).toContain('Saved knowledge stays');
-  expect(filesIn(stage.artifacts).filter((name) => !name.includes('knowledge/'))).toEqual([]);
+  expect(filesIn(stage.artifacts).filter((name) => !name.includes('knowledge/'))).toEqual([
+    join(stage.artifacts, 'store-id'),
+  ]);
 }, 600_000);

@@ -104,6 +104,7 @@ const needsContext: PayloadCodec = {
     for (const id of [...ids, turn.id]) expect(await stage.exists(id)).toBe(false);
     const reported = deletions.flatMap(({ kept }) => kept.filter(({ what }) => what === 'artifacts'));
     expect(deletions[1]?.kept).toMatchObject([{ what: 'tombstones' }]);
-    expect(filesIn(artifacts.folder)).toHaveLength(reported.flatMap(({ names }) => names).length);
+    const left = filesIn(artifacts.folder).filter((file) => !file.endsWith('/store-id'));
+    expect(left).toHaveLength(reported.flatMap(({ names }) => names).length);
   }, 600_000);
 });

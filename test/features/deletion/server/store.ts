@@ -1,6 +1,7 @@
+import { STORE_ID_RECORD } from '../../../../src/storage/store-id';
 import { MemoryArtifacts } from '../../../../src/testing/memory-artifacts';
 
-/** Removes the records of a folder one by one, like a bucket. */
+/** Removes the records of a folder one by one, like a bucket. Its id is not in `contents`, which tests clear and list. */
 export class Store extends MemoryArtifacts {
   isReversed = false;
 
@@ -9,6 +10,10 @@ export class Store extends MemoryArtifacts {
     private readonly beforeWrite: (changes: boolean) => unknown = () => undefined,
   ) {
     super();
+  }
+
+  override async recall(name: string) {
+    return name === STORE_ID_RECORD ? Buffer.from('deletions') : super.recall(name);
   }
 
   override async record(name: string, content: Uint8Array) {

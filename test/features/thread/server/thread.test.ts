@@ -10,6 +10,7 @@ import { taskAccount } from '../../../../src/core/budget/budget';
 import { shortfallFix } from '../../../../src/core/budget/format';
 import { budgetId } from '../../../../src/core/naming/names';
 import { nextTurnWorkflowId, threadKey, threadWorkflowId } from '../../../../src/core/thread/turn';
+import { STORE_ID_RECORD, ensureStoreId } from '../../../../src/storage/store-id';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
@@ -459,7 +460,10 @@ test('no handle resumes a turn, and the hint asks for a new message', async () =
 });
 
 test('a sender with another store learns why its turn has not run', async () => {
-  const client = new CadreClient(cadre.client.temporal, { artifacts: new FileArtifactStore(folder.path) });
+  // The record accepts a copy of the store, which has its id.
+  const artifacts = new FileArtifactStore(folder.path);
+  await artifacts.record(STORE_ID_RECORD, Buffer.from(await ensureStoreId(cadre.client.artifacts)));
+  const client = new CadreClient(cadre.client.temporal, { artifacts });
   const turn = await client.thread('elsewhere', { agent: 'echo' }).send('hi');
   await expect(turn.result()).rejects.toThrow('same artifact store');
   await expect(turn.parts().next()).rejects.toThrow('same artifact store');

@@ -1,0 +1,150 @@
+/**
+ * Reads and writes the record of a team. It is a paused Temporal Schedule without times, so it outlives the
+ * retention period, needs no worker and starts nothing. The requests bypass the client's converters, so every process
+ * can read it.
+ */
+import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import type { Client } from '@temporalio/client';
+import { defaultPayloadConverter } from '@temporalio/common';
+import type { temporal } from '@temporalio/proto';
+import { CadreError } from '../../core/errors/failures';
+import { msToTs } from '../../core/time/sdk-time';
+import { isRecord } from '../../core/values/json';
+import { pause } from '../../util/waiting';
+import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
+
+/** The facts on which all workers and clients of a team must agree. */
+export interface TeamRecord {
+  /** Id of the team's artifact store. Absent until a worker has accepted the record. */
+  readonly store?: string;
+  /** True if a process needs an encryption key to write. */
+  readonly encrypted: boolean;
+  /** Generation of the release of Cadre that serves the team. Absent until a worker without a version has polled. */
+  readonly generation?: number;
+}
+
+interface Described {
+  /** Absent if the team has no record. */
+  readonly record?: TeamRecord;
+  readonly conflictToken?: Uint8Array;
+}
+
+/** Maximum number of writes for one change, and the pause between them in ms. */
+const WRITES_MAXIMUM = 50;
+const WRITE_PAUSE = 100;
+
+/** Returns the id of the schedule that holds the record. */
+export function teamRecordId(cadre: string): string {
+  return `${cadre}.record`;
+}
+
+/** Returns undefined if the team has no record. Throws ConfigInvalid if it is damaged. */
+export async function readTeamRecord(client: Client, cadre: string): Promise<TeamRecord | undefined> {
+  return (await describe(client, cadre))?.record;
+}
+
+/**
+ * Stores the result of `change`, and returns it. `change` runs again after each update and each conflict, until it
+ * changes nothing. On a server without schedules, it never runs, and the result is undefined.
+ */
+export async function changeTeamRecord(
+  client: Client,
+  cadre: string,
+  change: (record: TeamRecord | undefined) => Promise<TeamRecord>,
+): Promise<TeamRecord | undefined> {
+  const { workflowService, options } = client;
+  const target = {
+    namespace: options.namespace,
+    identity: options.identity,
+    scheduleId: teamRecordId(cadre),
+  };
+  for (let writes = 0; writes < WRITES_MAXIMUM; writes += 1) {
+    if (writes > 1) await pause(WRITE_PAUSE, undefined);
+    const described = await describe(client, cadre);
+    if (described === undefined) return undefined;
+    const { record, conflictToken } = described;
+    const changed = await change(record);
+    if (isDeepStrictEqual({ ...changed }, { ...record })) return changed;
+    const request = { ...target, requestId: randomUUID(), schedule: toSchedule(cadre, changed) };
+    try {
+      if (conflictToken === undefined) {
+        await workflowService.createSchedule(request);
+        return changed;
+      }
+      // The server applies an update later, and may drop one with an outdated token without an error.
+      await workflowService.updateSchedule({ ...request, conflictToken });
+    } catch (error) {
+      const isConflict = [GRPC_STATUS.alreadyExists, GRPC_STATUS.failedPrecondition].some((status) =>
+        hasStatus(error, status),
+      );
+      if (!isConflict) throw error;
+    }
+  }
+  throw new CadreError('ServerUnreachable', `Temporal has not updated the schedule "${target.scheduleId}"`);
+}
+
+/** Returns the record as a phrase. */
+export function formatTeamRecord({ store, encrypted, generation }: TeamRecord): string {
+  return `store ${store ?? 'not set'}, ${encrypted ? 'encrypted' : 'not encrypted'}, generation ${generation ?? 'not set'}`;
+}
+
+/** Returns undefined if the server has no schedules, like the time-skipping test server. */
+async function describe(client: Client, cadre: string): Promise<Described | undefined> {
+  const request = { namespace: client.options.namespace, scheduleId: teamRecordId(cadre) };
+  try {
+    const { schedule, conflictToken } = await client.workflowService.describeSchedule(request);
+    return { record: fromSchedule(cadre, schedule), conflictToken };
+  } catch (error) {
+    if (hasStatus(error, GRPC_STATUS.notFound)) return {};
+    if (hasStatus(error, GRPC_STATUS.unimplemented)) return undefined;
+    throw error;
+  }
+}
+
+/** The record is the input of the action, because pausing and unpausing a schedule replace its note. */
+function toSchedule(cadre: string, record: TeamRecord): temporal.api.schedule.v1.ISchedule {
+  const id = teamRecordId(cadre);
+  const notes = `Cadre's record of the team "${cadre}": ${formatTeamRecord(record)}. Keep it paused, and change it only with \`cadre adopt\`.`;
+  return {
+    spec: {},
+    policies: {},
+    state: { paused: true, notes },
+    action: {
+      // No worker polls this queue, so a workflow that a person triggers only times out.
+      startWorkflow: {
+        workflowId: id,
+        workflowType: { name: 'cadreTeamRecord' },
+        taskQueue: { name: id },
+        workflowExecutionTimeout: msToTs(1000),
+        input: { payloads: [defaultPayloadConverter.toPayload({ format: 1, ...record })] },
+      },
+    },
+  };
+}
+
+/** Keeps the fields of later releases, so that an update does not remove them. */
+function fromSchedule(
+  cadre: string,
+  schedule: temporal.api.schedule.v1.ISchedule | null | undefined,
+): TeamRecord {
+  const value = parse(schedule?.action?.startWorkflow?.input?.payloads?.[0]?.data);
+  if (isRecord(value)) {
+    const { format: _, ...fields } = value;
+    const { store = '', encrypted, generation = 0 } = fields;
+    if (typeof store === 'string' && typeof encrypted === 'boolean' && Number.isInteger(generation))
+      return { ...fields, encrypted };
+  }
+  throw new CadreError(
+    'ConfigInvalid',
+    `Expected the schedule "${teamRecordId(cadre)}" to hold the record of the team "${cadre}", got other content. Delete that schedule, then start a worker with the team's store and key`,
+  );
+}
+
+function parse(data: Uint8Array | null | undefined): unknown {
+  try {
+    return JSON.parse(Buffer.from(data ?? []).toString());
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,111 @@
+// Two releases of Cadre never poll at once. A worker with the identity of an older release stands in for one.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { hostname } from 'node:os';
+import { describeQueue, parseIdentity } from '../../../src/client/deployment/queue';
+import { poolQueue } from '../../../src/core/naming/names';
+import { GENERATION } from '../../../src/core/team/generation';
+import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
+import { until } from '../../support/cli';
+import { RecordStage } from './stage';
+
+const stage = new RecordStage();
+const OUTDATED = { type: 'ReleaseOutdated' };
+/** The process that the identity of the other release names. Its end shows that the worker has stopped. */
+let other: ChildProcess;
+
+beforeEach(() => void (other = spawn('cat')));
+afterEach(() => void other.kill());
+
+async function listPollers(queue = poolQueue(stage.cadre, 'gpu')): Promise<string[]> {
+  return (await describeQueue(stage.temporal, queue, 'activity')).pollers.map(({ identity }) => identity);
+}
+
+/** Starts a worker that serves only the pool, and does not know the record. */
+async function startOther(suffix = '', options: Partial<CadreWorkerOptions> = {}): Promise<string> {
+  const { identity } = await stage.startWorker({
+    identity: `${other.pid}@${hostname()}/0.7.0+abc/team${suffix}`,
+    ignoresRecord: true,
+    serve: ['gpu'],
+    ...options,
+  });
+  await until(async () => (await listPollers()).includes(identity));
+  return identity;
+}
+
+test('a new worker reports ready, and polls only after the older worker of a pool has ended', async () => {
+  const older = await startOther();
+  await stage.stopWorkers();
+  const reasons: string[] = [];
+  const worker = await stage.startWorker({}, (reason) => reasons.push(reason));
+  await new Promise<void>((resolve) => worker.onReady(resolve));
+  expect(reasons).toEqual([expect.stringContaining(older)]);
+  expect(await stage.record()).not.toHaveProperty('generation');
+  expect([...(await listPollers()), ...(await listPollers(stage.cadre))]).toEqual([older]);
+
+  other.kill();
+  await once(other, 'exit');
+  await until(async () => (await listPollers()).includes(worker.identity));
+  expect(await stage.record()).toMatchObject({ generation: GENERATION });
+  expect(parseIdentity(worker.identity)).toMatchObject({ generation: GENERATION });
+});
+
+test('a waiting worker stops on request, and ends if a newer release takes the team', async () => {
+  await startOther();
+  const stopped = await stage.startWorker({ roles: ['leader'] });
+  stopped.shutdown();
+  await stage.endOf(stopped);
+  const outdated = await stage.startWorker({ roles: ['leader'] });
+  await stage.setGeneration(GENERATION + 1);
+  await expect(stage.endOf(outdated)).rejects.toMatchObject(OUTDATED);
+});
+
+test.each([
+  ['its own generation', `/g${GENERATION}`, {}],
+  ['another identity', '', { identity: 'python-worker' }],
+  ['a version', '', { deployment: { name: 'shop', buildId: 'old' } }],
+])('a new worker does not wait for a poller with %s', async (_, suffix, options) => {
+  await startOther(suffix, options);
+  await stage.startWorker({ serve: ['main'] });
+  expect(await stage.record()).toMatchObject({ generation: GENERATION });
+});
+
+test('a worker does not wait if the record has its generation', async () => {
+  await startOther();
+  await stage.setGeneration(GENERATION);
+  const { identity } = await stage.startWorker({ serve: ['main'] });
+  await until(async () => (await listPollers(stage.cadre)).includes(identity));
+  expect(await stage.record()).toMatchObject({ generation: GENERATION });
+});
+
+test('a worker with a version neither waits nor is refused, and leaves the generation', async () => {
+  await startOther();
+  const deployment = { name: stage.cadre, buildId: 'one' };
+  const { identity } = await stage.startWorker({ deployment, serve: ['main'] });
+  await until(async () => (await listPollers(stage.cadre)).includes(identity));
+  expect(await stage.record()).not.toHaveProperty('generation');
+  await stage.setGeneration(GENERATION + 1);
+  await stage.startWorker({ deployment: { ...deployment, buildId: 'two' }, serve: ['main'] });
+  expect(await stage.record()).toMatchObject({ generation: GENERATION + 1 });
+});
+
+test('a newer record refuses a worker until an adoption, which then waits for the newer workers', async () => {
+  const newer = await startOther(`/g${GENERATION + 1}`);
+  await stage.setGeneration(GENERATION + 1);
+  await expect(stage.startWorker({ serve: ['main'] })).rejects.toMatchObject(OUTDATED);
+  expect(await stage.client().adopt({ confirm: ['generation'] })).toMatchObject({ adopted: ['generation'] });
+  const reason = new Promise((resolve) => void stage.startWorker({ serve: ['main'] }, resolve));
+  expect(await reason).toContain(newer);
+});
+
+test('a newer record refuses the deletions of a client, but not their previews', async () => {
+  await stage.startWorker();
+  const client = stage.client();
+  expect(await client.erase({ owner: 'ada', preview: true })).toMatchObject({ threads: [] });
+  await stage.setGeneration(GENERATION + 1);
+  await expect(client.erase({ owner: 'ada' })).rejects.toMatchObject(OUTDATED);
+  await expect(client.delete('task')).rejects.toMatchObject(OUTDATED);
+  await expect(client.prune({ olderThan: '1 day', remove: true })).rejects.toMatchObject(OUTDATED);
+  await expect(client.knowledge.per('user', 'ada').delete()).rejects.toMatchObject(OUTDATED);
+  expect(await client.erase({ owner: 'ada', preview: true })).toMatchObject({ threads: [] });
+});

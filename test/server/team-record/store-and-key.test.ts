@@ -1,0 +1,180 @@
+// The record of a team refuses workers and clients with another store, or without the key.
+import { cpSync, existsSync } from 'node:fs';
+import { changeTeamRecord, teamRecordId } from '../../../src/client/team-record/team-record';
+import { GENERATION } from '../../../src/core/team/generation';
+import { openArtifacts } from '../../../src/storage/open-artifacts';
+import { readStoreId } from '../../../src/storage/store-id';
+import { step } from '../../support/agents';
+import { until } from '../../support/cli';
+import { NEW_KEY, OLD_KEY } from '../../support/encryption';
+import { RecordStage } from './stage';
+
+const stage = new RecordStage();
+const TASK = { goal: 'Lovelace', plan: { steps: [step('a', 'clerk')] } };
+const DATA = Buffer.from('Lovelace');
+const MISMATCH = { type: 'StoreMismatch' };
+const NO_KEY = { type: 'EncryptionKeyMissing', message: expect.stringContaining('would write clear text') };
+
+afterEach(() => jest.restoreAllMocks());
+
+describe('the store', () => {
+  test('the first worker writes a paused record that no list of schedules shows', async () => {
+    await stage.startWorker();
+    const store = await readStoreId(stage.store());
+    expect(await stage.record()).toEqual({ store, encrypted: false, generation: GENERATION });
+    const { state, info } = await stage.temporal.schedule.getHandle(teamRecordId(stage.cadre)).describe();
+    expect(state).toMatchObject({ paused: true, note: expect.stringContaining(`store ${store}`) });
+    expect(info.nextActionTimes).toEqual([]);
+    await until(async () => !(await stage.temporal.schedule.list()[Symbol.asyncIterator]().next()).done);
+    expect(await stage.client().schedules.apply([])).toEqual([]);
+    expect(await stage.record()).toMatchObject({ store });
+  });
+
+  test('a worker with another store is refused and writes nothing, and one with a copy starts', async () => {
+    await stage.startWorker();
+    await stage.stopWorkers();
+    const empty = stage.store('empty');
+    await expect(stage.startWorker({ artifacts: empty })).rejects.toMatchObject({
+      ...MISMATCH,
+      message: expect.stringContaining(`${empty.folder} has no id`),
+      fix: expect.stringContaining('cadre adopt store'),
+    });
+    expect(existsSync(empty.folder)).toBe(false);
+    const deployment = { name: stage.cadre, buildId: 'one' };
+    await expect(stage.startWorker({ artifacts: empty, deployment })).rejects.toMatchObject(MISMATCH);
+    cpSync(stage.store().folder, stage.store('copy').folder, { recursive: true });
+    await expect(stage.startWorker({ artifacts: stage.store('copy') })).resolves.toBeDefined();
+  });
+
+  test('only one of two first workers with different stores starts', async () => {
+    const starts = ['first', 'second'].map((name) => stage.startWorker({ artifacts: stage.store(name) }));
+    const results = await Promise.allSettled(starts);
+    expect(results.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: MISMATCH }]);
+  });
+
+  test('a client with another store cannot use it, but can cancel a task', async () => {
+    await stage.startWorker();
+    const { id } = await stage.client().start(TASK);
+    const laptop = stage.client({ artifacts: stage.store('laptop') });
+    await expect(laptop.thread('chat').messages()).rejects.toMatchObject(MISMATCH);
+    await expect(laptop.threads({ owner: 'ada' })).rejects.toMatchObject(MISMATCH);
+    await expect(laptop.artifacts.put(DATA)).rejects.toMatchObject(MISMATCH);
+    await expect(laptop.erase({ owner: 'ada' })).rejects.toMatchObject(MISMATCH);
+    await expect(laptop.task(id).cancel()).resolves.toBeUndefined();
+    expect(existsSync(stage.store('laptop').folder)).toBe(false);
+  });
+
+  test('a client reads the record once, and keeps it while Temporal is down', async () => {
+    await stage.startWorker();
+    const read = jest.spyOn(stage.temporal.workflowService, 'describeSchedule');
+    const { artifacts } = stage.client();
+    await Promise.all([artifacts.recall('a'), artifacts.put(DATA), artifacts.recall('b')]);
+    expect(read).toHaveBeenCalledTimes(1);
+    read.mockRejectedValue(new Error('Temporal is down'));
+    const now = performance.now.bind(performance);
+    jest.spyOn(performance, 'now').mockImplementation(() => now() + 600_000);
+    expect(await artifacts.recall('a')).toBeUndefined();
+    expect(read).toHaveBeenCalledTimes(2);
+  });
+
+  test('an adoption needs a confirmation, and then refuses the earlier store', async () => {
+    await stage.startWorker();
+    await stage.stopWorkers();
+    const artifacts = stage.store('second');
+    const client = stage.client({ artifacts });
+    expect(await client.adopt()).toMatchObject({ adopted: [], differences: [{ field: 'store' }] });
+    await expect(client.artifacts.put(DATA)).rejects.toMatchObject(MISMATCH);
+    await expect(client.adopt({ confirm: true as never })).rejects.toMatchObject({ type: 'InputInvalid' });
+    expect(await client.adopt({ confirm: ['store'] })).toMatchObject({ adopted: ['store'], differences: [] });
+    await expect(client.artifacts.put(DATA)).resolves.toBeDefined();
+    await expect(stage.startWorker()).rejects.toMatchObject(MISMATCH);
+    await expect(stage.startWorker({ artifacts })).resolves.toBeDefined();
+  });
+
+  test('a worker refuses the default folder if Temporal is on another machine', async () => {
+    // The worker only reads this address. Its connection is to the server of the test.
+    jest.replaceProperty(process, 'env', { HOME: stage.folder.path, TEMPORAL_ADDRESS: 'temporal.test:7233' });
+    await expect(stage.startWorker({ artifacts: openArtifacts() })).rejects.toMatchObject({
+      type: 'ConfigInvalid',
+      message: expect.stringContaining('Set CADRE_ARTIFACTS'),
+    });
+    expect(await stage.record()).toBeUndefined();
+  });
+});
+
+describe('the key', () => {
+  test('a worker with a key marks the team, which then refuses a worker without one', async () => {
+    await stage.startWorker();
+    await stage.stopWorkers();
+    await stage.startWorker({ encryptionKeys: OLD_KEY });
+    await stage.stopWorkers();
+    await expect(stage.startWorker()).rejects.toMatchObject(NO_KEY);
+    await expect(stage.startWorker({ encryptionKeys: NEW_KEY })).resolves.toBeDefined();
+  });
+
+  test('a client without the key writes nothing to Temporal or the store', async () => {
+    await stage.startWorker({ encryptionKeys: OLD_KEY });
+    const { id } = await stage.client({ encryptionKeys: OLD_KEY }).start(TASK);
+    const app = stage.client();
+    const { workflow } = app.temporal;
+    const start = { workflowId: id, taskQueue: stage.cadre, signal: 'note' };
+    const writes = [
+      () => app.start(TASK),
+      () => app.thread('chat', { agent: 'clerk' }).send('Lovelace'),
+      () => app.artifacts.put(DATA),
+      () => app.artifacts.record('note', DATA),
+      () => app.schedules.apply([]),
+      () => workflow.getHandle(id).signal('note', 'Lovelace'),
+      () => workflow.signalWithStart('any', start),
+      () => workflow.getHandle(id).executeUpdate('note'),
+    ];
+    for (const write of writes) await expect(write()).rejects.toMatchObject(NO_KEY);
+    await expect(app.task(id).cancel()).resolves.toBeUndefined();
+  });
+
+  test('a first worker without the key is refused if the latest task is encrypted', async () => {
+    const client = stage.client({ encryptionKeys: OLD_KEY });
+    await client.start(TASK);
+    await until(async () => (await stage.temporal.workflow.count(`TaskQueue = "${stage.cadre}"`)).count > 0);
+    await expect(stage.startWorker({ artifacts: stage.store('wrong') })).rejects.toMatchObject(NO_KEY);
+    await expect(stage.startWorker({ encryptionKeys: OLD_KEY })).resolves.toBeDefined();
+  });
+
+  test('only an adoption of the encryption drops the key', async () => {
+    await stage.startWorker({ encryptionKeys: OLD_KEY });
+    await stage.stopWorkers();
+    const client = stage.client();
+    expect(await client.adopt({ confirm: ['store'] })).toMatchObject({
+      differences: [{ field: 'encryption' }],
+    });
+    await expect(client.start(TASK)).rejects.toMatchObject(NO_KEY);
+    expect(await client.adopt({ confirm: ['encryption'] })).toMatchObject({ adopted: ['encryption'] });
+    await expect(client.start(TASK)).resolves.toBeDefined();
+    await expect(stage.startWorker()).resolves.toBeDefined();
+  });
+});
+
+describe('the record', () => {
+  test('concurrent changes all apply', async () => {
+    await stage.startWorker();
+    const changes = [{ encrypted: true }, { generation: 7 }, { store: 'other' }];
+    await Promise.all(
+      changes.map((change) =>
+        changeTeamRecord(stage.temporal, stage.cadre, (record) =>
+          Promise.resolve({ encrypted: false, ...record, ...change }),
+        ),
+      ),
+    );
+    expect(await stage.record()).toEqual({ encrypted: true, generation: 7, store: 'other' });
+  });
+
+  test('a new note does not change it, and other content is reported', async () => {
+    await stage.startWorker();
+    const before = await stage.record();
+    const schedule = stage.temporal.schedule.getHandle(teamRecordId(stage.cadre));
+    await schedule.pause('Paused by a person');
+    expect(await stage.record()).toEqual(before);
+    await schedule.update((current) => ({ ...current, action: { ...current.action, args: ['other'] } }));
+    await expect(stage.startWorker()).rejects.toMatchObject({ type: 'ConfigInvalid' });
+  });
+});
