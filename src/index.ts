@@ -48,7 +48,7 @@ export type { Call, RecordedCalls } from './activities/calls/call';
 export type { Board } from './activities/board/board';
 export type { AgentKnowledge } from './activities/crdt/learning';
 export type { Once, OnceOptions, Reconciled } from './activities/saga/once';
-export { type CadreConfig, defineConfig } from './activities/define-config';
+export type { CadreConfig } from './activities/team/cadre-config';
 export { defineTeam } from './activities/team/define-team';
 export { modelAgent } from './models/model-agent';
 export type { ModelAgentDefinition, WrappedAgentDefinition } from './models/model-definition';

@@ -1,6 +1,6 @@
 /** Creates, runs and stops the Temporal workers of one process. The caller connects to the server and ends the process. */
 import { NativeConnection, Runtime } from '@temporalio/worker';
-import type { Leadership } from '../activities/define-config';
+import type { Leadership } from '../activities/team/cadre-config';
 import { Breakers, makeBreakerDependencies } from '../activities/breaker/breakers';
 import { Budgets } from '../activities/budget/budgets';
 import { TemporalReplicas } from '../client/crdt/temporal-replicas';
@@ -35,14 +35,11 @@ import { scheduleCheck } from '../workers/checks/schedule-check';
 import { StartingSweep } from '../workers/saga/sweep';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { wholeTeam } from '../activities/delegation/whole-team';
-import { without } from '../activities/definition/agent-fields';
-import { addDefaultLeadership } from '../activities/team/default-leadership';
-import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
-import { hasTeamDefaults } from '../activities/team/team-mark';
+import { checkTaskOptions, resolveAgents } from '../activities/team/define-team';
 import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
 import {
   type CadreWorkerOptions,
-  maySleep,
+  resolveLeadership,
   warnOfElectionPrice,
   warnOfOptions,
 } from '../workers/worker-options';
@@ -50,7 +47,6 @@ import { type WorkerPart, watching, stopAfter, stoppable, leaderMembers } from '
 import { type Server, bundles, servedPools, serverOptions } from '../workers/queue-workers';
 import { StoreGate } from '../workers/outages/store-gate';
 import { TemporalWatch } from '../workers/outages/temporal-watch';
-import { warnOfDefaults } from '../workers/checks/warn-of-defaults';
 import { WaitingParts } from '../workers/outages/waiting-parts';
 import { assembleActivities } from './worker-activities';
 import { withOwners } from '../storage/copies/owned-store';
@@ -186,8 +182,7 @@ export class CadreWorker {
     const settled = {
       ...unversioned,
       ...omitUndefined({ deployment }),
-      leadership: options.leadership ?? (deployment === undefined ? 'elected' : 'server'),
-      letsElectionSleep: maySleep({ ...unversioned, ...omitUndefined({ deployment }) }),
+      ...resolveLeadership({ ...unversioned, ...omitUndefined({ deployment }) }),
       cadre,
       roles,
       identity,
@@ -208,7 +203,6 @@ export class CadreWorker {
       storeGate,
     };
     warnOfOptions(options, settled);
-    warnOfDefaults(options, settled);
     for (const { message, fix } of retiredModels(options.agents)) {
       Runtime.instance().logger.warn(`${message}. ${fix}`, { cadre });
     }
@@ -367,13 +361,8 @@ export class CadreWorker {
   }
 }
 
-/** Adds the delegates, and the defaults of a team. The options may be a copy of a team or of a loaded configuration, with further agents and tasks. */
+/** Adds the delegates. Throws ConfigInvalid for an unknown option of an agent or a task. */
 function withWholeTeam(given: CadreWorkerOptions): CadreWorkerOptions {
-  if (!hasTeamDefaults(given)) return { ...given, agents: wholeTeam(given.agents, given.tasks) };
-  const tasks = given.tasks && withTaskDefaults(given.tasks);
-  return addDefaultLeadership({
-    ...(Reflect.get(given, 'embedded') === false ? without(given, ['embedded']) : given),
-    agents: wholeTeam(withAgentDefaults(given.agents), tasks),
-    ...omitUndefined({ tasks }),
-  });
+  checkTaskOptions(given.tasks ?? []);
+  return { ...given, agents: wholeTeam(resolveAgents(given.agents), given.tasks) };
 }

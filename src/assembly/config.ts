@@ -2,12 +2,12 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Duration } from '@temporalio/common';
 import { researchTeam } from '../features/research/worker/research-team';
-import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
-import { hasTeamDefaults, markTeam } from '../activities/team/team-mark';
+import { checkTaskOptions, resolveAgents } from '../activities/team/define-team';
+import { checkNames } from '../activities/team/check-names';
 import type * as persons from '../activities/questions/person';
 import { checkBreakers } from '../activities/breaker/breakers';
 import type { AnyAgent } from '../activities/define-agent';
-import type { CadreConfig, Leadership } from '../activities/define-config';
+import type { CadreConfig, Leadership } from '../activities/team/cadre-config';
 import type { Task } from '../activities/tasks/define-task';
 import { isTask, tasksByName } from '../activities/tasks/tasks-by-name';
 import { durationMs } from '../activities/definition/policy-fields';
@@ -17,20 +17,15 @@ import { CadreError } from '../core/errors/failures';
 import { isRecord } from '../core/values/json';
 import { DEFAULT_CADRE, validName } from '../core/naming/names';
 import { builtFunction } from '../util/built-function';
-import { chosenModel } from '../models/providers/providers';
-import type * as planners from '../features/research/worker/model-team/planner';
 import type { CadreWorkerOptions } from '../workers/worker-options';
 import { importModule, requireModule } from '../workers/compile/load-module';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { loadEnvFile, withEnvFileHint } from '../util/env/env-file';
-import { wholeTeam } from '../activities/delegation/whole-team';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { configExtensions } from '../workers/extensions/config-extensions';
-import { addDefaultLeadership } from '../activities/team/default-leadership';
 import { CONFIG_FILES } from './config-files';
-import { markBuiltIn } from '../activities/definition/built-in-mark';
 
 export interface LoadedConfig extends Hooks, TemporalExtensions {
   readonly cadre: string;
@@ -39,11 +34,6 @@ export interface LoadedConfig extends Hooks, TemporalExtensions {
    * model.
    */
   readonly agents: readonly AnyAgent[];
-  /**
-   * True if `agents` includes all embedded agents. With CADRE_MODEL they use that model. The agent `person`
-   * is always included.
-   */
-  readonly embedded: boolean;
   /** Tasks of `defineTask`. Absent if there are none. */
   readonly tasks?: readonly Task[];
   readonly workflowsPath?: string;
@@ -59,13 +49,13 @@ export interface LoadedConfig extends Hooks, TemporalExtensions {
 }
 
 /**
- * Loads the configuration file `path`. Without `path`, loads the one in `folder`, or the embedded team if
+ * Loads the configuration file `path`. Without `path`, loads the one in `folder`, or the research team if
  * there is none. Throws ConfigInvalid with the file, the field and the expected value.
  */
 export async function importConfig(path?: string, folder: string = process.cwd()): Promise<LoadedConfig> {
   const file = configFile(path, folder);
   loadEnvFile(file === undefined ? folder : dirname(file));
-  if (file === undefined) return embeddedTeam();
+  if (file === undefined) return makeDefaultTeam();
   const { exports } = await importModule(file).catch((error: unknown) => {
     throw cannotLoad(file, error);
   });
@@ -77,7 +67,7 @@ export async function importConfig(path?: string, folder: string = process.cwd()
 export function loadConfig(path?: string, folder: string = process.cwd()): LoadedConfig {
   const file = configFile(path, folder);
   loadEnvFile(file === undefined ? folder : dirname(file));
-  if (file === undefined) return embeddedTeam();
+  if (file === undefined) return makeDefaultTeam();
   let loaded: unknown;
   try {
     loaded = requireModule(file);
@@ -100,13 +90,12 @@ export function configFile(path: string | undefined, folder: string): string | u
 }
 
 /**
- * Returns the embedded team. Its agents are loaded on first access, because most commands do not need them.
+ * Returns the team of a run without a configuration. Its agents are loaded on first access, because most commands do not need them.
  */
-function embeddedTeam(): LoadedConfig {
+function makeDefaultTeam(): LoadedConfig {
   let team: readonly AnyAgent[] | undefined;
   return {
     cadre: DEFAULT_CADRE,
-    embedded: true,
     get agents() {
       return (team ??= researchTeam());
     },
@@ -124,15 +113,6 @@ function personAgent(): readonly AnyAgent[] {
   return [(require('../activities/questions/person') as typeof persons).person];
 }
 
-/** Adds a planner that uses the model in CADRE_MODEL, if the team has several agents and no planner. */
-function withPlanner(team: readonly AnyAgent[]): readonly AnyAgent[] {
-  if (team.length < 2 || team.some(({ name }) => name === 'planner')) return team;
-  const model = chosenModel();
-  if (model === undefined) return team;
-  const { modelPlanner } = require('../features/research/worker/model-team/planner') as typeof planners;
-  return [...team, markBuiltIn(modelPlanner(model, undefined, []), 'research/model-planner', { model })];
-}
-
 /**
  * Validates the exports of a configuration file. Its paths are relative to `folder`, and error messages
  * contain `file`. Throws ConfigInvalid.
@@ -143,14 +123,11 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     new CadreError('ConfigInvalid', `Expected ${file ?? 'the configuration'} to export ${expected}`);
   if (!isRecord(config) || typeof config['then'] === 'function')
     throw invalid('a configuration as its default export');
-  const isTeam = hasTeamDefaults(config);
-  // The copy of a team leaves out its default leadership.
-  const given: CadreConfig = isTeam ? { ...config } : config;
+  const given: CadreConfig = config;
   const {
     cadre = DEFAULT_CADRE,
     agents = [],
     tasks = [],
-    embedded = true,
     workflows,
     activities,
     budget,
@@ -165,10 +142,9 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
   const unknown = Object.keys(rest).filter((field) => !Object.hasOwn(EXTENSION_FIELDS, field));
   if (unknown.length > 0)
     throw invalid(
-      `only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not ${unknown.join(', ')}`,
+      `only cadre, agents, tasks, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not ${unknown.join(', ')}`,
     );
   if (!Array.isArray(agents)) throw invalid('`agents` as a list');
-  if (typeof embedded !== 'boolean') throw invalid('`embedded` as true or false');
   if (leadership !== undefined && leadership !== 'elected' && leadership !== 'server')
     throw invalid(`\`leadership\` as 'elected' or 'server', not ${JSON.stringify(leadership)}`);
   for (const [field, hook] of Object.entries({ onQuestion, onEnd, onTurnEnd })) {
@@ -196,26 +172,22 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
   const workflow = tasks.find((task) => task.workflow !== undefined);
   if (workflow !== undefined && workflowsPath === undefined)
     throw invalid(`\`workflows\`, the module with the workflow of the task "${workflow.name}"`);
-  const own = agents as readonly AnyAgent[];
-  const listed = embedded ? addMissing(own, embeddedTeam().agents) : own;
-  // A copy of a team may have further agents and tasks.
-  const team = isTeam ? withAgentDefaults(listed) : listed;
+  const team = resolveAgents(agents as readonly AnyAgent[]);
+  checkNames(team);
+  checkTaskOptions(tasks);
   checkBreakers(team);
   let all: readonly AnyAgent[] | undefined;
-  const resolved: LoadedConfig = {
+  return {
     cadre: validName('cadre', cadre),
     // Loaded on first access, because most commands do not need the agents.
     get agents() {
-      return (all ??= addMissing(wholeTeam(embedded || isTeam ? team : withPlanner(team)), personAgent()));
+      return (all ??= addMissing(team, personAgent()));
     },
-    embedded,
-    ...(tasksByName(tasks).size === 0 ? {} : { tasks: isTeam ? withTaskDefaults(tasks) : tasks }),
-    ...(isTeam && markTeam({})),
+    ...(tasksByName(tasks).size === 0 ? {} : { tasks }),
     ...omitUndefined({ workflowsPath, activities, budget, tenantBudget, leadership, lease: leaseMs, file }),
     ...omitUndefined({ onQuestion, onEnd, onTurnEnd }),
     ...configExtensions(rest, (path) => findModule(path, folder)),
   };
-  return isTeam ? addDefaultLeadership(resolved) : resolved;
 }
 
 /** Returns the options for `CadreWorker.create` that a configuration sets. */

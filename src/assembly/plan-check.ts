@@ -1,18 +1,17 @@
 import { agentsByName } from '../activities/definition/agents-by-name';
 import { rosterAgents } from '../activities/election/roster';
 import { candidatesOf, planWithoutPlanner } from '../activities/election/without-planner';
-import { hasTeamDefaults } from '../activities/team/team-mark';
 import { CadreError } from '../core/errors/failures';
 import { shownJson } from '../core/values/json';
 import type { TaskInput } from '../core/task/input';
 import type { LoadedConfig } from './config';
 
 /**
- * Throws InputInvalid if `goal` may be a misspelt task of a team from `defineTeam`. Such a team accepts a goal only if
- * it has a planner, and if the goal does not look like a name.
+ * Throws InputInvalid if `goal` may be a misspelt task. A configured team accepts a goal only if it has a planner, and
+ * if the goal does not look like a name.
  */
 export function checkGoalAllowed(config: LoadedConfig, goal: string | undefined): void {
-  if (!hasTeamDefaults(config)) return;
+  if (config.file === undefined) return;
   const hasPlanner = config.agents.some(({ name }) => name === 'planner');
   if (hasPlanner && goal !== undefined && !/^[\w.-]+$/.test(goal)) return;
   const tasks = config.tasks?.map(({ name }) => name).join(', ') ?? 'none';
@@ -32,10 +31,8 @@ export async function checkPlanner(
 ): Promise<void> {
   if (file === undefined || plan !== undefined) return;
   const planner = agents.find(({ name }) => name === 'planner');
-  const team = rosterAgents(agentsByName(agents));
-  if (planner === undefined) return void planWithoutPlanner(goal, candidatesOf(team));
   const embedded = await import('../features/research/worker/agents/planner.js');
-  if (planner.act !== embedded.planner.act || docs !== undefined) return;
-  const own = embedded.ownAgents(team);
+  if (planner?.act !== embedded.planner.act || docs !== undefined) return;
+  const own = embedded.ownAgents(rosterAgents(agentsByName(agents)));
   if (own.length > 0) planWithoutPlanner(goal, candidatesOf(own));
 }

@@ -23,10 +23,8 @@ import { MemoryLedger } from '../storage/ledger/memory-ledger';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { type TaskScope, readScope } from '../core/task/task-scope';
 import type { AgentStores } from '../activities/attempt/run-attempt';
-import { withAgentDefaults } from '../activities/team/define-team';
-import { isProjectTeam } from './team-of-project';
+import { resolveAgents } from '../activities/team/define-team';
 import { LocalSaves, memoryOf } from './save-knowledge';
-import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
 import { copyData } from '../util/copy-data';
 import { openLoneBoard } from './lone-board';
 
@@ -102,9 +100,6 @@ export interface CallResult<Output> {
 /**
  * Runs one attempt of an agent as a worker would, but without a server. Validates input and output, and
  * provides a real context. Rejects with the error that the activity would fail with.
- *
- * The agent has the defaults of `defineTeam` if it is from the `agents` of a team, or if the configuration in the working
- * directory calls `defineTeam`. Otherwise it has the deprecated defaults, which cause a warning.
  */
 export async function callAgent<Input, Output>(
   agent: Agent<Input, Output>,
@@ -114,8 +109,7 @@ export async function callAgent<Input, Output>(
   warnOfUnknown('callAgent', options, CALL_OPTIONS);
   const checkpoints: unknown[] = [];
   const watched: AnyAgent = {
-    ...(isProjectTeam() ? withAgentDefaults([agent])[0] : undefined),
-    ...agent,
+    ...(resolveAgents([agent])[0] ?? agent),
     act: (checked: Input, context) =>
       agent.act(
         checked,
@@ -127,7 +121,6 @@ export async function callAgent<Input, Output>(
         }),
       ),
   };
-  warnOfDeprecated(resolveDefaults({ agents: [watched] }), 'callAgent');
   // Keeps the whole output inline, where the test can read it.
   const request: ActRequest = { ...inputsOf(input, options), inlineMaximum: Infinity };
   const known = Replica.create('agent');

@@ -22,26 +22,20 @@ import { CadreWorker } from '../assembly/cadre-worker';
 import { installTestRuntime } from '../workers/runtime';
 import { fetchTestServerBinary } from '../workers/local-server';
 import { omitUndefined } from '../core/values/omit-undefined';
-import { warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
-import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
+import { type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { orderBallots } from './ballot-order';
 import { KEEP_TIMERS } from './keep-timers';
 import { withPlugins } from '../client/extensions/extend-client';
 import { timeSkippingClient } from './time-skipping-client';
 import { startTimeSkippingServer } from './time-skipping-server';
-import { without } from '../activities/definition/agent-fields';
-import { withAgentDefaults, withTaskDefaults } from '../activities/team/define-team';
-import { hasTeamDefaults } from '../activities/team/team-mark';
 import { resolveConfig, workerOptions } from '../assembly/config';
-import { isProjectTeam } from './team-of-project';
 import { pollUntil } from '../util/waiting';
-import { resolveDefaults, warnOfDeprecated } from '../activities/team/defaults';
 import { fixedLeaders } from '../client/election/leader';
 import type { PresentTerm } from '../workers/election/leader-worker';
 import { testHooks } from '../workers/test-hooks';
-import type { CadreWorkerOptions } from '../workers/worker-options';
+import { resolveLeadership } from '../workers/worker-options';
 import { TimedArtifactStore } from './timed-artifact-store';
 import { FixedLeader } from './fixed-leader';
 import { workerIdentity } from '../workers/build-id';
@@ -84,27 +78,13 @@ export class TestCadre {
    * Starts the server and the worker. Throws ServerUnavailable if the test server is not installed; install
    * it with `npx --no-install cadre server --fetch`.
    *
-   * It also takes the result of `defineTeam`, but does not use its name or `lease`, and holds no election. Other agents and tasks
-   * get the defaults of `defineTeam` if the configuration in the working directory calls it.
+   * It also takes the result of `defineTeam`, but does not use its name or `lease`, and holds no election.
    */
   static async create(given: TestCadreOptions): Promise<TestCadre> {
-    const { leadership, ...options } = withTeamDefaults(given);
-    warnOfDeprecated(resolveDefaults(options), 'TestCadre');
-    warnOfUnknown('TestCadre.create', options, {
-      agents: true,
-      tasks: true,
-      environment: true,
-      budget: true,
-      tenantBudget: true,
-      workflowsPath: true,
-      activities: true,
-      onQuestion: true,
-      onEnd: true,
-      onTurnEnd: true,
-      ...EXTENSION_FIELDS,
-    });
+    const { environment: existing, ...team } = given;
+    const options = resolveTeam(team);
     const extensions = extensionsIn(options);
-    const environment = options.environment ?? (await timeSkippingEnvironment());
+    const environment = existing ?? (await timeSkippingEnvironment());
     const folder = await mkdtemp(join(tmpdir(), 'cadre-test-'));
     const artifacts = environment.supportsTimeSkipping
       ? new TimedArtifactStore(folder, environment)
@@ -142,14 +122,15 @@ export class TestCadre {
     const worker = await CadreWorker.create(ofWorker);
     const client = new CadreClient(timeSkippingClient(environment), { cadre, artifacts, ...extensions });
     const now = (): Promise<number> => environment.currentTimeMs();
-    const leading = { cadre, identity: ofWorker.identity, isElected: leadership !== 'server', present, now };
+    const isElected = resolveLeadership(options).leadership === 'elected';
+    const leading = { cadre, identity: ofWorker.identity, isElected, present, now };
     fixedLeaders.set(client.temporal, new FixedLeader(leading, await now()));
     if (artifacts instanceof TimedArtifactStore) testClocks.set(client.temporal, artifacts);
     const running = worker.run();
     return new TestCadre(environment, client, async () => {
       worker.shutdown();
       await running;
-      if (options.environment === undefined) await environment.teardown();
+      if (existing === undefined) await environment.teardown();
       await rm(folder, { recursive: true, force: true });
     });
   }
@@ -218,23 +199,12 @@ function withOrderedBallots(
   return { ...extensions, interceptors: { ...extensions.interceptors, activity } };
 }
 
-function withTeamDefaults(
-  options: TestCadreOptions,
-): TestCadreOptions & Pick<CadreWorkerOptions, 'leadership'> {
-  if (hasTeamDefaults(options)) {
-    const { environment, workflowsPath, ...team } = options;
-    const loaded = workerOptions(resolveConfig(team, process.cwd()));
-    return {
-      ...without(loaded, ['cadre', 'lease']),
-      ...omitUndefined({ environment, workflowsPath }),
-    };
-  }
-  if (!options.agents.some(hasTeamDefaults) && !isProjectTeam()) return options;
-  return {
-    ...options,
-    agents: withAgentDefaults(options.agents),
-    tasks: withTaskDefaults(options.tasks ?? []),
-  };
+/** Checks the options as a configuration. Throws ConfigInvalid. */
+function resolveTeam({
+  workflowsPath,
+  ...team
+}: Omit<TestCadreOptions, 'environment'>): ReturnType<typeof workerOptions> {
+  return { ...workerOptions(resolveConfig(team, process.cwd())), ...omitUndefined({ workflowsPath }) };
 }
 
 /**

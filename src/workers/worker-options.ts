@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import type { NativeConnection } from '@temporalio/worker';
 import type { AnyAgent } from '../activities/define-agent';
-import type { Leadership } from '../activities/define-config';
+import type { Leadership } from '../activities/team/cadre-config';
 import type { Task } from '../activities/tasks/define-task';
 import type { Breakers } from '../activities/breaker/breakers';
 import type { Throttles } from '../activities/throttle';
@@ -23,6 +23,7 @@ import { electionPrice } from '../client/connection/cloud';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
+import { needsElection } from '../activities/team/needs-election';
 import { warnOfNoElection } from './election/warn-of-no-election';
 
 export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
@@ -67,9 +68,8 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
    * `elected`: one worker at a time is the leader. `server`: there is no election, and Temporal distributes
    * the leader's work among all workers with the role `leader`. See `CadreConfig.leadership`.
    *
-   * Default: `server` for a team of `defineTeam`, unless it has a leader agent or a `lease`. Otherwise, the
-   * default is `elected`. With a deployment, it is always `server`, because an elected leader would also decide
-   * for tasks of other versions.
+   * Default: `server`, unless the worker has a leader agent, a `lease`, a `term` or `onTerm`. With a deployment, the
+   * default is always `server`, because an elected leader would also decide for tasks of other versions.
    */
   readonly leadership?: Leadership;
   /** Time in ms after which a lost leader can be replaced. Default: 1,500. Maximum: 10 minutes. */
@@ -122,8 +122,6 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly sweep?: boolean;
   /** @internal True: neither write nor check the team's record. */
   readonly ignoresRecord?: boolean;
-  /** @internal True for a team that Cadre has defined, whose defaults cause no warning. */
-  readonly isPrivate?: boolean;
   /**
    * Time in ms after which you stop this worker, as in a serverless function. An attempt that used nearly all of it
    * and of `shutdownGrace` without recording anything fails as `OutOfTime`. Otherwise it would start again forever.
@@ -160,7 +158,7 @@ export type Settled = CadreWorkerOptions & {
   /** False for the worker of `TestCadre`. */
   readonly grantsExtraAttempts: boolean;
   readonly storeGate: StoreGate;
-  /** See {@link maySleep}. */
+  /** See {@link resolveLeadership}. */
   readonly letsElectionSleep: boolean;
 };
 
@@ -177,11 +175,21 @@ export function resolveStopTimes({ lifetime, shutdownGrace: grace = DEFAULT_GRAC
 }
 
 /**
- * Returns true if the worker holds an election that may sleep. A program that asks for an election may fence rows
- * with its terms, and one with `onTerm` may have its own duties for the leader.
+ * Returns the worker's leadership. Only an election by default may sleep: a program that asks for an election may fence
+ * rows with its terms, and one with `onTerm` may have its own duties for the leader.
  */
-export function maySleep({ leadership, onTerm, term, deployment }: CadreWorkerOptions): boolean {
-  return [leadership, onTerm, term, deployment].every((option) => option === undefined);
+export function resolveLeadership(
+  options: Pick<CadreWorkerOptions, 'agents' | 'leadership' | 'lease' | 'term' | 'onTerm' | 'deployment'>,
+): {
+  leadership: Leadership;
+  letsElectionSleep: boolean;
+} {
+  const { leadership, onTerm, term, deployment } = options;
+  if (leadership !== undefined) return { leadership, letsElectionSleep: false };
+  if (deployment !== undefined) return { leadership: 'server', letsElectionSleep: false };
+  if (onTerm !== undefined || term !== undefined) return { leadership: 'elected', letsElectionSleep: false };
+  const isElected = needsElection(options);
+  return { leadership: isElected ? 'elected' : 'server', letsElectionSleep: isElected };
 }
 
 export function warnOfElectionPrice({ roles, leadership, term, lease, letsElectionSleep }: Settled): void {
@@ -225,7 +233,6 @@ export function warnOfOptions(
     concurrency: true,
     sweep: true,
     ignoresRecord: true,
-    isPrivate: true,
     lifetime: true,
     shutdownGrace: true,
     metrics: true,

@@ -3,7 +3,6 @@ import { deferForOutage, getsExtraAttempts } from '../../src/activities/attempt/
 import { agentsByName } from '../../src/activities/definition/agents-by-name';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { policiesOf } from '../../src/activities/saga/pin';
-import { defineTeam } from '../../src/activities/team/define-team';
 import type { AgentPolicy } from '../../src/activities/definition/agent-policy';
 import { describeFailureHandling } from '../../src/core/engine/failure-handling';
 import { CadreError } from '../../src/core/errors/failures';
@@ -30,14 +29,13 @@ interface Case {
   readonly task?: string;
   readonly until?: number;
   readonly reassigns?: false;
-  readonly isOfTeam?: false;
   readonly isTestHelper?: true;
   readonly lacksHandling?: true;
 }
 
 function decide(given: Case): boolean {
   const listed = [...(given.agents ?? [writer()]), agent('lead', () => null)];
-  const agents = agentsByName(given.isOfTeam === false ? listed : defineTeam({ agents: listed }).agents);
+  const agents = agentsByName(listed);
   const step: AgentStep = { id: 'write', agent: 'writer', instruction: '', ...given.step };
   const caller: AgentStep = { id: 'lead', agent: 'lead', instruction: '', ...given.caller };
   const state = {
@@ -71,7 +69,6 @@ test.each<[string, boolean, Case]>([
   ['an agent with a peer, in a saga', true, { agents: peers, reassigns: false }],
   ['a pivot with a peer', true, { agents: peers, step: { kind: 'pivot' } }],
   ['an agent whose peer needs an approval', true, { agents: peers, state: { gatedAgents: ['peer'] } }],
-  ['an agent of `defineConfig`', false, { isOfTeam: false }],
   ['a code agent', false, { agents: [agent('writer', () => null)] }],
   ['a test helper', false, { isTestHelper: true }],
   ['an agent with `maximumAttempts`', false, { agents: [writer({ retry: { maximumAttempts: 5 } })] }],

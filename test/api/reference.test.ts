@@ -20,10 +20,7 @@ test('the API reference has comments, examples and options, but no private membe
   expect([...pages.values()].join('')).not.toMatch(/^ +private |import\("\.|\{@link/m);
 });
 
-test('the declarations mark `defineConfig` as deprecated, and list the start by name first', () => {
-  expect(pages.get('docs/reference/api/cadre.md')).toMatch(
-    /## function defineConfig\n[^#]*\*\*Deprecated\.\*\* Use `defineTeam`/,
-  );
+test('the declarations list the start by name first', () => {
   const client = readFileSync(join(ROOT, 'dist/assembly/cadre-client.d.ts'), 'utf8');
   expect(/^ +start\b.*/m.exec(client)?.[0]).toContain('start<Task extends TypedTask');
 });

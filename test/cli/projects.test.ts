@@ -15,7 +15,7 @@ function configure(value: string, head = ''): string[] {
   const file = folder.write(
     'app/cadre.config.ts',
     `import { defineTask } from 'cadre'; import { z } from 'zod'; ${head}
-    export default { embedded: false, tasks: [defineTask({ name: 'a', description: ${value}, input: z.object({}), plan() {} })] };`,
+    export default { tasks: [defineTask({ name: 'a', description: ${value}, input: z.object({}), plan() {} })] };`,
   );
   return ['tasks', '--config', file];
 }

@@ -259,12 +259,11 @@ const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { setTimeout: pause } = require('node:timers/promises');
 const { ApplicationFailure } = require(${JSON.stringify(join(ROOT, 'node_modules', '@temporalio', 'common'))});
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act, policy = {}, pool = undefined) =>
   defineAgent({ name, description: 'the agent ' + name, input: anything, output: anything, act, policy, ...(pool ? { pool } : {}) });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('echo', (input) => input, { breaker: { key: 'model' } }),
     make('gate', async (_input, { signal }) => {

@@ -72,7 +72,7 @@ test('a change of the context affects no other step', async () => {
       await given.call(changer, {}),
     ],
   });
-  const config = { agents: [changer], tasks: [twice], embedded: false };
+  const config = { agents: [changer], tasks: [twice] };
   expect(await callTask('twice', {}, { config, context, tenant: 'acme' })).toEqual([
     'ada?',
     'acme ada!',

@@ -43,7 +43,7 @@ test('docs/reference/api/client.md names every event of a task', () => {
 
 test('docs/reference/configuration.md names every field of the configuration', () => {
   const [, fields = ''] =
-    /interface CadreConfig [^{]*\{(.*?)^\}/ms.exec(read('src/activities/define-config.ts')) ?? [];
+    /interface CadreConfig [^{]*\{(.*?)^\}/ms.exec(read('src/activities/team/cadre-config.ts')) ?? [];
   const names = found(fields, /^ {2}(\w+)\?:/gm);
   expect(names).toContain('agents');
   expect(

@@ -1,5 +1,5 @@
 // A second team for examples/mcp-server, with the kinds of tasks that its own team lacks.
-const { ApplicationFailure, defineAgent, defineConfig, defineTask } = require('cadre');
+const { ApplicationFailure, defineAgent, defineTask, defineTeam } = require('cadre');
 const { z } = require('zod');
 
 const fields = { description: 'Handles a refund', input: z.object({ amount: z.number() }) };
@@ -40,4 +40,4 @@ const tasks = [
   }),
 ];
 
-module.exports = defineConfig({ cadre: 'refunds', agents: [payer], tasks, embedded: false });
+module.exports = defineTeam({ cadre: 'refunds', agents: [payer], tasks });

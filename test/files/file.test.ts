@@ -44,7 +44,7 @@ const inbox = defineTask({
   run: async (_input, { call, receive }) =>
     call(reader, await receive('scanned', { schema: z.object({ scan: file() }) }), { approval: true }),
 });
-const config = { agents: [reader], tasks: [read], embedded: false };
+const config = { agents: [reader], tasks: [read] };
 
 function saved(name: string, content: Buffer | string): string {
   const path = join(folder.path, name);

@@ -24,7 +24,7 @@ function read(reader: ReturnType<typeof modelAgent<z.output<typeof input>>>): Pr
     input,
     run: (one, { call }) => call(reader, one),
   });
-  const config = { agents: [reader], tasks: [task], embedded: false };
+  const config = { agents: [reader], tasks: [task] };
   return callTask('read', { scan: new File([png()], 'a.png') }, { config, full: true });
 }
 

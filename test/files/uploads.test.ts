@@ -46,9 +46,7 @@ test.each([
     run: (one, { call }) => call(desk, one),
   });
   model.becomes(({ messages }) => messages[0]?.text ?? '');
-  expect(
-    await callTask('read', { upload }, { config: { agents: [desk], tasks: [task], embedded: false } }),
-  ).toContain(text);
+  expect(await callTask('read', { upload }, { config: { agents: [desk], tasks: [task] } })).toContain(text);
 });
 
 test('Bedrock gets the document itself, and the next model of the list gets its text', async () => {
@@ -69,9 +67,9 @@ test('Bedrock gets the document itself, and the next model of the list gets its 
     run: (one, { call }) => call(desk, one),
   });
   model.becomes(({ messages }) => messages[0]?.text ?? '');
-  expect(
-    await callTask('read', { upload }, { config: { agents: [desk], tasks: [task], embedded: false } }),
-  ).toContain('The rent is 900 a month.');
+  expect(await callTask('read', { upload }, { config: { agents: [desk], tasks: [task] } })).toContain(
+    'The rent is 900 a month.',
+  );
   expect(bedrock.doGenerateCalls[0]?.prompt.at(-1)?.content.at(-1)).toEqual({
     type: 'file',
     filename: 'lease.docx',

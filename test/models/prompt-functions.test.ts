@@ -15,6 +15,7 @@ import { callScripted, modelOfFile } from './scripted';
 import { png } from '../files/samples';
 import { UNTRUSTED_RULE, untrusted } from '../../src/util/untrusted';
 import type { ModelAgentDefinition } from '../../src/models/model-definition';
+import { REFUSE_ALL } from '../support/refuse-all';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
@@ -130,7 +131,10 @@ describe('the rule on untrusted text', () => {
     const book = { description: 'Books', input: z.object({}), trusted: true, run };
     const script: Script = () =>
       model.calls.length === 1 ? { kind: 'answer', toolCalls: [{ name: 'book', input: {} }] } : 'done';
-    await callScripted(model, guide({ ...changes, tools: { book } }), ROME, script, { inputFrom });
+    await callScripted(model, guide({ ...changes, tools: { book } }), ROME, script, {
+      inputFrom,
+      answers: REFUSE_ALL,
+    });
     expect(run).toHaveBeenCalledTimes(expected);
   });
 
@@ -162,7 +166,7 @@ test('after a handoff, the prompt follows the conversation', async () => {
   model.becomes(({ tools }) =>
     tools.length > 0 ? { kind: 'answer', toolCalls: [{ name: 'transfer_to_expert', input: {} }] } : 'Qui',
   );
-  const config = { agents: [desk], tasks: [task], embedded: false };
+  const config = { agents: [desk], tasks: [task] };
   expect(await callTask('help', {}, { config })).toBe('Qui');
   expect(said(1)).toEqual([
     expect.stringMatching(/^user: Where is the forum\?[^]*handed to you[^]*\n\nAnswer in Italian\.$/),

@@ -22,13 +22,13 @@ const GUIDE = readFileSync(join(ROOT, 'docs', 'getting-started.md'), 'utf8');
 const [PNPM_SETTINGS = ''] = /^ *allowBuilds:[^`]+/m.exec(GUIDE) ?? [];
 const [GIT_OPTION = ''] = /--allow-git\S+/.exec(GUIDE) ?? [];
 
-const CONFIG = `import { defineAgent, defineConfig } from 'cadre';
+const CONFIG = `import { defineAgent, defineTeam } from 'cadre';
 import { z } from 'zod';
 
 const double = defineAgent({
   name: 'double', description: 'Doubles', input: z.number(), output: z.number(), act: (n) => Promise.resolve(2 * n),
 });
-export default defineConfig({ cadre: 'doubles', agents: [double], embedded: false });
+export default defineTeam({ cadre: 'doubles', agents: [double] });
 `;
 const PLAN = JSON.stringify({ steps: [{ id: 'a', agent: 'double', instruction: 'double it', input: 21 }] });
 

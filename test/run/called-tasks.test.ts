@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { type CadreError, defineConfig, defineTask, modelAgent, step } from '../../src';
+import { type CadreError, defineTask, defineTeam, modelAgent, step } from '../../src';
 import type { RunContext } from '../../src/activities/run/run-context';
 import { crashTest } from '../../src/testing';
 import { modelOfFile } from '../models/scripted';
@@ -220,7 +220,7 @@ test('after any crash, failure or cancellation, all or none of the bookings rema
     run: (_, { call }) => Promise.all(['a', 'b'].map((city) => call(trip, { city }))),
   });
   const { passed } = await crashTest('outer', 1, {
-    config: defineConfig({ embedded: false, agents: [hotel, safe], tasks: [outer, trip] }),
+    config: defineTeam({ agents: [hotel, safe], tasks: [outer, trip] }),
     reset: () => booked.clear(),
     check: ({ outcome }) => booked.size === (outcome === 'completed' ? 4 : 0),
   });
@@ -233,7 +233,7 @@ test('crashTest lets a timer in a called task win its race', async () => {
   );
   const outer = defineTask({ ...common, name: 'outer', run: (_, { call }) => call(inner, race) });
   const results = new Set<unknown>();
-  const config = defineConfig({ embedded: false, agents: [safe], tasks: [outer, inner] });
+  const config = defineTeam({ agents: [safe], tasks: [outer, inner] });
   await crashTest('outer', 1, { config, check: ({ result }) => void results.add(result) });
   expect([...results]).toEqual(expect.arrayContaining(['agent', 'timer']));
 });
@@ -291,12 +291,18 @@ test.each([
   );
 });
 
-describe('with the deprecated defaults', () => {
-  const { run } = useStage({ agents: [counter], tasks: [inner, sharing], deprecatedDefaults: true });
+describe('in a task that does not share knowledge', () => {
+  const isolated = defineTask({
+    ...common,
+    name: 'inner',
+    sharesKnowledge: false,
+    run: (at, context) => bodies[at]?.(context),
+  });
+  const { run } = useStage({ agents: [counter], tasks: [isolated, sharing], sharesKnowledge: false });
 
   test('the option `sharesKnowledge` of a called task applies inside it', async () => {
     const twice = body(async ({ call }) => [await call(counter, 1), await call(counter, 2)]);
-    expect(await run(async ({ call }) => [await call(inner, twice), await call(sharing, twice)])).toEqual([
+    expect(await run(async ({ call }) => [await call(isolated, twice), await call(sharing, twice)])).toEqual([
       [1, 1],
       [1, 2],
     ]);

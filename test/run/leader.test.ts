@@ -59,7 +59,7 @@ describe('a task from defineTask', () => {
     CadreWorker.create({ connection: cadre.connection, agents, tasks, artifacts, sweep: false, ...options });
 
   beforeAll(async () => {
-    cadre = await startServerCadre(agents, { tasks, roles: ['agents'], deprecatedDefaults: true });
+    cadre = await startServerCadre(agents, { tasks, roles: ['agents'], lease: 1500 });
   });
   afterAll(() => cadre.close());
 

@@ -46,27 +46,26 @@ export const broken = agent(
   { compensate },
 );
 
-const job = defineTask({
-  name: 'job',
-  description: 'Runs the test',
-  input: z.object({}),
-  run: (_input, context) => world.run(context),
-});
-
 /** Starts the team for the tests of the current `describe`. A run continues as new after `runEvents` events. */
 export function useStage({
   cache = '',
   runEvents = 4000,
   agents = [] as AnyAgent[],
   tasks = [] as Task[],
-  deprecatedDefaults = false,
+  sharesKnowledge = true,
 } = {}) {
+  const job = defineTask({
+    name: 'job',
+    description: 'Runs the test',
+    input: z.object({}),
+    sharesKnowledge,
+    run: (_input, context) => world.run(context),
+  });
   let cadre: ServerCadre;
   beforeAll(async () => {
     process.env['CADRE_RUN_CACHE'] = cache;
     cadre = await startServerCadre([echo, safe, origin, mail, book, hang, lead, broken, ...agents], {
       tasks: [job, ...tasks],
-      deprecatedDefaults,
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: runEvents }],
     });
   });

@@ -38,7 +38,7 @@ describe.each([true, false])('`callTask` with full: %s', (full) => {
     input: z.object({}),
     run: (_input, context) => limited(1000)(context),
   });
-  const config = { agents: [lead, slow, hang], tasks: [job], embedded: false };
+  const config = { agents: [lead, slow, hang], tasks: [job] };
 
   test.each<[string, typeof world.lead]>([
     ['many delegates', delegateAMinute],

@@ -13,13 +13,13 @@ const NETWORK_FLAGS = ['--prefer-offline=false', '--fetch-retries=4', '--fetch-t
 
 /** Returns a configuration that adds the agents and tasks of `modules` to those of `cadre init`. */
 function formatConfig(modules: readonly string[]): string {
-  return `import { defineConfig } from 'cadre';
+  return `import { defineTeam } from 'cadre';
 import initial from './initial.config';
 ${modules.map((name, index) => `import * as part${index} from './${name}';`).join('\n')}
 
 const parts = [initial, ${modules.map((_name, index) => `part${index}`).join(', ')}];
 
-export default defineConfig({
+export default defineTeam({
   ...initial,
   agents: parts.flatMap(({ agents }) => agents),
   tasks: parts.flatMap(({ tasks }) => tasks),

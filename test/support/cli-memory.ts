@@ -12,12 +12,11 @@ import { ROOT } from './cli';
  */
 export function memorySource(): string {
   return `
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act, more = {}) =>
   defineAgent({ name, description: 'the agent ' + name, input: anything, output: anything, act, ...more });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('scout', ({ facts }, context) => {
       for (const fact of facts) context.knowledge.set('facts').add(fact);

@@ -65,7 +65,7 @@ const { appendFileSync, existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { setTimeout: pause } = require('node:timers/promises');
 const { ApplicationFailure } = require(${JSON.stringify(join(ROOT, 'node_modules', '@temporalio', 'common'))});
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const write = (what, { step, idempotencyKey, attempt }) =>
   appendFileSync(${JSON.stringify(ledger)}, JSON.stringify({ what, step, key: idempotencyKey, attempt, pid: process.pid }) + '\\n');
@@ -94,8 +94,7 @@ const gate = async (_input, context, deaf = false) => {
   }
   return context.step;
 };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   lease: ${JSON.stringify(lease)},
   agents: [
     make('echo', (input) => input),

@@ -87,6 +87,6 @@ const isNoted = (text) => readFileSync(${JSON.stringify(join(folder, 'notes'))},
 const agent = (name, act, more = {}) =>
   defineAgent({ name, description: name, input: z.unknown(), output: z.unknown(), act, ...more });
 ${source}
-exports.handler = lambdaWorker({ agents, embedded: false }, ${options});
+exports.handler = lambdaWorker({ agents }, ${options});
 `;
 }

@@ -12,7 +12,6 @@ import { installRuntime } from '../../src/workers/runtime';
 import { type DevServer, startDevServer } from './dev-server';
 import { omitUndefined } from '../../src/core/values/omit-undefined';
 import { encryptArtifacts } from '../../src/storage/encryption/encrypt-artifacts';
-import { defineTeam } from '../../src/activities/team/define-team';
 
 /** A team on a real server, for tests in which the time-skipping test server behaves differently. */
 export interface ServerCadre {
@@ -24,8 +23,7 @@ export interface ServerCadre {
 }
 
 /**
- * Starts a server with its database in memory, a worker with `agents`, and a client. The team has the defaults of
- * `defineTeam`. `deprecatedDefaults` gives it those of `defineConfig`: an election, the old trust rule and isolated steps.
+ * Starts a server with its database in memory, a worker with `agents`, and a client.
  */
 export async function startServerCadre(
   agents: readonly AnyAgent[],
@@ -40,7 +38,7 @@ export async function startServerCadre(
     onEnd,
     concurrency,
     leadership,
-    deprecatedDefaults = false,
+    lease,
     ...options
   }: Parameters<typeof startDevServer>[0] &
     Pick<
@@ -55,10 +53,10 @@ export async function startServerCadre(
       | 'onEnd'
       | 'concurrency'
       | 'leadership'
-    > & { readonly deprecatedDefaults?: boolean } = {},
+      | 'lease'
+    > = {},
 ): Promise<ServerCadre> {
   installRuntime('ERROR');
-  const team = { agents, ...omitUndefined({ tasks }) };
   const server = await startDevServer(options);
   const folder = await mkdtemp(join(tmpdir(), 'cadre-server-test-'));
   // Worker and client keep a store that is already wrapped, so a spy on it sees both.
@@ -67,7 +65,7 @@ export async function startServerCadre(
   const connection = await NativeConnection.connect({ address: server.address });
   const worker = await CadreWorker.create({
     connection,
-    ...(deprecatedDefaults ? team : defineTeam(team)),
+    agents,
     artifacts,
     shutdownGrace: 1000,
     ...(roles === undefined ? {} : { roles }),
@@ -75,7 +73,7 @@ export async function startServerCadre(
     ...(budget === undefined ? {} : { budget }),
     ...(tenantBudget === undefined ? {} : { tenantBudget }),
     ...(workflowsPath === undefined ? {} : { workflowsPath }),
-    ...omitUndefined({ onQuestion, onEnd, concurrency, leadership }),
+    ...omitUndefined({ tasks, onQuestion, onEnd, concurrency, leadership, lease }),
   });
   const running = worker.run();
   return {

@@ -20,7 +20,7 @@ export function teamSource(folder: string, ledger: string, idleTime = IDLE_TIME)
 const { appendFileSync, existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { setTimeout: pause } = require('node:timers/promises');
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 require(${JSON.stringify(join(ROOT, 'dist', 'core', 'election', 'election.js'))}).IDLE_TIME = ${idleTime};
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const write = (what, agent, { task, step, idempotencyKey, attempt, term }) =>
@@ -76,8 +76,7 @@ const afterWaiting = (value) => async (input, _context, wait) => {
   await wait();
   return value(input);
 };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('planner', planner, { deaf: (context) => addressIn(context) !== undefined }),
     make('aggregator', afterWaiting(({ outputs }) => outputs)),

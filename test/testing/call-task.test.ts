@@ -51,7 +51,7 @@ describe.each([false, true])('with full: %s', (full) => {
       run: (_input, context) => body(context),
     });
     return callTask('job', '', {
-      config: { agents: [book, slow, curious, origins, lead], tasks: [job], embedded: false },
+      config: { agents: [book, slow, curious, origins, lead], tasks: [job] },
       full,
       ...options,
     });

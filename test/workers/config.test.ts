@@ -19,7 +19,6 @@ importConfig(path, folder)
 interface Loaded {
   readonly cadre: string;
   readonly agents: readonly { readonly name: string; readonly description: string }[];
-  readonly embedded: boolean;
   readonly file?: string;
   readonly workflowsPath?: string;
   readonly error?: { readonly name: string; readonly type: string; readonly message: string };
@@ -61,7 +60,7 @@ test('a file can export a configuration without fields', () => {
 });
 
 test('a file that exports nothing is rejected', () => {
-  const call = `import { defineConfig } from ${CADRE};\ndefineConfig({ cadre: 'shop', embedded: false });\n`;
+  const call = `import { defineTeam } from ${CADRE};\ndefineTeam({ cadre: 'shop' });\n`;
   folder.write('cadre.config.ts', call);
   expect(refusal()).toMatchObject({
     type: 'ConfigInvalid',
@@ -70,20 +69,19 @@ test('a file that exports nothing is rejected', () => {
   expect(() => loadConfig(undefined, folder.path)).toThrow(/exports nothing/);
 });
 
-test('a .js file in the folder is loaded, with its agents before the built-in ones', () => {
+test('a .js file in the folder is loaded, with its agents and the one that asks a person', () => {
   const file = folder.write(
     'cadre.config.js',
     `module.exports = { cadre: 'ours', agents: [${agentSource('own')}] };`,
   );
-  expect(names()).toEqual(['own', ...EMBEDDED]);
+  expect(names()).toEqual(['own', 'person']);
   expect(load()).toMatchObject({ cadre: 'ours', file });
 });
 
 const UPGRADED = ['planner', 'research', 'analysis', 'writer'];
 
 test('CADRE_MODEL adds a model to the built-in agents, which also work without it', () => {
-  const { agents, embedded } = load(undefined, { CADRE_MODEL: 'ollama/llama3.2' });
-  expect(embedded).toBe(true);
+  const { agents } = load(undefined, { CADRE_MODEL: 'ollama/llama3.2' });
   expect(agents.map(({ name }) => name)).toEqual([
     ...EMBEDDED,
     ...UPGRADED.map((name) => `embedded-${name}`),
@@ -105,53 +103,20 @@ test('an API key alone changes nothing', () => {
 test('an invalid CADRE_MODEL is rejected, unless no agent needs it', () => {
   const environment = { CADRE_MODEL: 'llama' };
   expect(load(undefined, environment).error).toMatchObject({ type: 'ModelUnknown' });
-  folder.write('cadre.config.js', `module.exports = { embedded: false, agents: [${agentSource('own')}] };`);
+  folder.write('cadre.config.js', `module.exports = { agents: [${agentSource('own')}] };`);
   expect(load(undefined, environment)).toMatchObject({
-    embedded: false,
     agents: [{ name: 'own' }, { name: 'person' }],
   });
 });
 
-test('with CADRE_MODEL, a model plans for several agents without a planner', () => {
-  const own = (...agents: string[]) => {
-    const list = agents.map(agentSource).join(', ');
-    folder.write('cadre.config.js', `module.exports = { embedded: false, agents: [${list}] };`);
-    return load(undefined, { CADRE_MODEL: 'ollama/llama3.2' }).agents;
-  };
-  expect(own('a', 'b').map(({ name }) => name)).toEqual(['a', 'b', 'planner', 'person']);
-  expect(own('a', 'planner')).toMatchObject([
-    { name: 'a' },
-    { name: 'planner', description: 'd' },
-    { name: 'person' },
-  ]);
-  expect(own('a').map(({ name }) => name)).toEqual(['a', 'person']);
-});
-
-test('an agent with the name of a built-in one replaces it', () => {
-  folder.write('cadre.config.js', `module.exports = { agents: [${agentSource('writer')}] };`);
-  expect(names().sort()).toEqual([...EMBEDDED].sort());
-  expect(load().agents[0]).toMatchObject({ name: 'writer', description: 'd' });
-});
-
-test('`embedded: false` removes the built-in agents, except the one that asks a person', () => {
-  folder.write('cadre.config.js', `module.exports = { embedded: false, agents: [${agentSource('own')}] };`);
-  expect(names()).toEqual(['own', 'person']);
-});
-
-test('a `person` in the configuration replaces the built-in one, also with `embedded: false`', () => {
-  folder.write(
-    'cadre.config.js',
-    `module.exports = { embedded: false, agents: [${agentSource('person')}] };`,
-  );
+test('a `person` in the configuration replaces the built-in one', () => {
+  folder.write('cadre.config.js', `module.exports = { agents: [${agentSource('person')}] };`);
   expect(load().agents).toEqual([{ name: 'person', description: 'd' }]);
 });
 
 test('a .cjs file and one with a compiled default export can be read', () => {
-  folder.write('one.cjs', `module.exports = { agents: [${agentSource('own')}], embedded: false };`);
-  folder.write(
-    'two.js',
-    `exports.__esModule = true; exports.default = { agents: [${agentSource('own')}], embedded: false };`,
-  );
+  folder.write('one.cjs', `module.exports = { agents: [${agentSource('own')}] };`);
+  folder.write('two.js', `exports.__esModule = true; exports.default = { agents: [${agentSource('own')}] };`);
   expect(names('one.cjs')).toEqual(['own', 'person']);
   expect(names(join(folder.path, 'two.js'))).toEqual(['own', 'person']);
 });
@@ -180,7 +145,7 @@ test.each<[string, string, string, RegExp]>([
     'has an unknown field',
     'nowhere.js',
     'module.exports = { agent: [] };',
-    /only cadre, agents, tasks, embedded, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not agent/,
+    /only cadre, agents, tasks, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not agent/,
   ],
   ['has agents that are no list', 'nowhere.js', 'module.exports = { agents: {} };', /`agents` as a list/],
   [
@@ -203,7 +168,6 @@ test.each<[string, string, string, RegExp]>([
     /workflows/,
   ],
   ['has a short lease', 'nowhere.js', "module.exports = { lease: '1 s' };", /`lease` as .*, not "1 s"/],
-  ['has embedded that is neither', 'nowhere.js', 'module.exports = { embedded: "no" };', /`?embedded`?/],
 ])('a file that %s is rejected, with its name', (_what, name, source, message) => {
   folder.write(name, source);
   const error = refusal('nowhere.js');
@@ -253,13 +217,12 @@ describe('a .ts file', () => {
       import { OURS } from './names';
       import { own, type Options } from './team/agents';
       const options: Options = { pool: 'gpu' };
-      export default { cadre: OURS, agents: [own(options)], embedded: false } satisfies object;
+      export default { cadre: OURS, agents: [own(options)] } satisfies object;
     `,
     );
     expect(load()).toEqual({
       cadre: 'ours',
       agents: [{ name: 'own', description: 'onegpu' }, expect.objectContaining({ name: 'person' })],
-      embedded: false,
       file: join(folder.path, 'cadre.config.ts'),
     });
   });
@@ -284,20 +247,19 @@ describe('a .ts file', () => {
     folder.write('node_modules/esm-only/index.js', "export const name = await Promise.resolve('ours');");
     folder.write(
       'team.ts',
-      "export { name } from 'esm-only';\nexport const embedded = await Promise.resolve(false);",
+      "export { name } from 'esm-only';\nexport const tasks = await Promise.resolve([]);",
     );
     folder.write(
       'cadre.config.ts',
       `
-      import { embedded, name } from './team';
+      import { name, tasks } from './team';
       const { agent } = await Promise.resolve({ agent: ${agentSource('own')} });
-      export default { cadre: name as string, agents: [agent], embedded };
+      export default { cadre: name as string, agents: [agent], tasks };
     `,
     );
     expect(load()).toMatchObject({
       cadre: 'ours',
       agents: [{ name: 'own' }, { name: 'person' }],
-      embedded: false,
     });
   });
 

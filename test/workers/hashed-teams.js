@@ -18,25 +18,23 @@ module.exports = {
     const agent = defineAgent({ ...hotel, policy: { startToClose: '1 hour' }, compensate: () => undefined });
     const plan = (input) => step(agent, input);
     const tasks = [defineTask({ name: 'trip', description: 'Plans', input: order, plan })];
-    return { embedded: false, agents: [agent], tasks };
+    return { agents: [agent], tasks };
   },
   'a model agent with tools': ({ fetchTool, fileTools, modelAgent }) => {
     const pay = { ...lookUp, effect: 'write' };
     const tools = { lookUp, pay, fetch: fetchTool(), ...fileTools({ root: 'notes', write: true }) };
-    return { embedded: false, agents: [modelAgent({ ...clerk, tools, temperature: 0, maxSteps: 5 })] };
+    return { agents: [modelAgent({ ...clerk, tools, temperature: 0, maxSteps: 5 })] };
   },
   'an agent of the AI SDK': ({ modelAgent }) => {
     const tools = { find: tool({ inputSchema: order, execute: () => 'found' }) };
     const agent = new ToolLoopAgent({ model: modelObject, tools });
     return {
-      embedded: false,
       agents: [
         modelAgent({ name: 'sdk', description: 'Finds', agent, rights: { find: { effect: 'read' } } }),
       ],
     };
   },
   'a program': ({ commandAgent }) => ({
-    embedded: false,
     agents: [commandAgent({ name: 'list', description: 'Lists', command: 'ls', root: '.' })],
   }),
   'the research team': () => ({}),
@@ -46,7 +44,7 @@ module.exports = {
   },
   'the added planner': ({ defineAgent, modelAgent }) => {
     process.env.CADRE_MODEL = model;
-    return { embedded: false, agents: [defineAgent(hotel), modelAgent({ ...clerk, model: undefined })] };
+    return { agents: [defineAgent(hotel), modelAgent({ ...clerk, model: undefined })] };
   },
   'delegates and a file': ({ defineAgent, defineTask, file, modelAgent }) => {
     const agents = [defineAgent(hotel)];
@@ -59,7 +57,7 @@ module.exports = {
     });
     const run = (input, { call }) => call(agent, input);
     const tasks = [defineTask({ name: 'read', description: 'Reads', input: order, run })];
-    return { embedded: false, agents: [agent], tasks };
+    return { agents: [agent], tasks };
   },
   'a workspace, memory and undo': (cadre) => {
     const agent = cadre.modelAgent({

@@ -87,7 +87,7 @@ interface Running {
 }
 
 beforeAll(async () => {
-  cadre = await startServerCadre(agents, { roles: ['agents'], serve: [MAIN], deprecatedDefaults: true });
+  cadre = await startServerCadre(agents, { roles: ['agents'], serve: [MAIN], lease: 1500 });
   leader = await work({ roles: ['leader'], term: TERM });
   workers.delete(leader);
 });

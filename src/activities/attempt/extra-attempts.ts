@@ -18,7 +18,6 @@ import { valueAt } from '../../core/values/json';
 import type { AnyAgent } from '../define-agent';
 import { hasCandidate } from '../election/candidates';
 import { isModelAgent } from '../definition/model-agent-mark';
-import { hasTeamDefaults } from '../team/team-mark';
 
 /** The pause in ms after each attempt, by its number. A model agent has five attempts by default. */
 const PAUSES: Readonly<Record<number, number>> = { 5: 30_000, 6: 60_000, 7: 120_000 };
@@ -45,7 +44,7 @@ export function getsExtraAttempts(
   { agents = new Map(), grantsExtraAttempts }: ExtraAttemptDependencies,
 ): boolean {
   if (!grantsExtraAttempts) return false;
-  if (!isModelAgent(agent) || !hasTeamDefaults(agent)) return false;
+  if (!isModelAgent(agent)) return false;
   // The request is a ballot or an undo, its agent sets `maximumAttempts`, or an earlier release has sent it.
   if (handling === undefined) return false;
   if (handling.setsRetry || setsRetryIntervals(agent)) return false;

@@ -24,7 +24,6 @@ import { reuseBlockedResult } from './blocked-event-loop';
 import type { RecordCache } from '../../storage/calls/record-cache';
 import type { ThrottlePermit, Throttles } from '../throttle';
 import { isModelAgent, recordsAllWork } from '../definition/model-agent-mark';
-import { hasTeamDefaults } from '../team/team-mark';
 import type { Task } from '../tasks/define-task';
 import type { JobAccess } from '../job-access';
 import { type NoteStore, openAttemptNote } from './attempt-note';
@@ -230,7 +229,7 @@ function openAttempt(
       ...access,
       jobs,
       // Voters and compensations cannot ask.
-      asksBeforeWrites: hasTeamDefaults(agent) && start.answers !== undefined,
+      asksBeforeWrites: start.answers !== undefined,
       models: {
         open: models,
         findGuard: async (model) => breakers?.findModelGuard(model, agent, envelope.kind),

@@ -1,6 +1,6 @@
 import { CadreError } from '../../core/errors/failures';
 import type { PlanOutcome, PlanRequest } from '../../core/election/leader-requests';
-import { type Plan, agentsOf, kindProblem, validatePlan } from '../../core/task/plan';
+import { agentsOf, kindProblem, validatePlan } from '../../core/task/plan';
 import { policiesOf } from '../saga/pin';
 import {
   type LeaderActivity,
@@ -20,7 +20,6 @@ import type { Roster } from '../../core/attempt/policy';
 import type { Role } from './role';
 import { warnOfLimitedVoters } from './role-limits';
 import { warnOfMissingInputs } from './warn-of-roster';
-import { hasTeamDefaults } from '../team/team-mark';
 
 type CheckedPlan = Pick<PlanOutcome, 'plan' | 'policies'>;
 
@@ -34,16 +33,9 @@ export function planActivity(dependencies: LeaderDependencies): LeaderActivity<P
     if (defined !== undefined) return defined;
     const { output, by } = await makePlan(request, leaderAgents, dependencies);
     const { plan, policies } = acceptPlan(output, dependencies);
-    const isGiven = request.plan !== undefined;
-    return { plan: isGiven ? plan : withSharingDefault(plan, dependencies), policies, by };
+    if (request.plan !== undefined) return { plan, policies, by };
+    return { plan: { ...plan, sharesKnowledge: plan.sharesKnowledge ?? true }, policies, by };
   });
-}
-
-/** Lets the steps share knowledge if the plan has no setting, and names an agent of `defineTeam`. */
-function withSharingDefault(plan: Plan, { agents }: LeaderDependencies): Plan {
-  if (plan.sharesKnowledge !== undefined) return plan;
-  const isOfTeam = plan.steps.flatMap(agentsOf).some((name) => hasTeamDefaults(agents.get(name)));
-  return isOfTeam ? { ...plan, sharesKnowledge: true } : plan;
 }
 
 /** Plans a turn or a task of the configuration. No agent takes part. Returns undefined for other tasks. */

@@ -27,8 +27,7 @@ interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string>
 interface SharingOption {
   /**
    * Lets each agent see the changes to knowledge that happened before it in the task. All attempts of a step then
-   * read the same values. With false, a step sees only the changes of tasks that have ended. Default true,
-   * or false in a team of `defineConfig`.
+   * read the same values. With false, a step sees only the changes of tasks that have ended. Default true.
    */
   readonly sharesKnowledge?: boolean;
 }
@@ -115,19 +114,12 @@ const TASK_FIELDS = {
   workflow: true,
 } as const;
 
-/** Facts of a definition that only `defineTeam` needs. */
-interface TaskNotes {
-  /** Fields that are not options. */
-  readonly unknown?: readonly string[];
-  /** True if the definition has `sharesKnowledge: false`. */
-  readonly isolatesSteps?: boolean;
-}
-
 /** A registered symbol, because the command line and the project may use different copies of Cadre. */
-const NOTES = Symbol.for('cadre.task-notes');
+const UNKNOWN_FIELDS = Symbol.for('cadre.unknown-task-fields');
 
-export function readTaskNotes(task: Task): TaskNotes {
-  return (task as { [NOTES]?: TaskNotes })[NOTES] ?? {};
+/** Returns the fields of the task's definition that are not options. */
+export function unknownTaskFields(task: Task): readonly string[] {
+  return (task as { [UNKNOWN_FIELDS]?: readonly string[] })[UNKNOWN_FIELDS] ?? [];
 }
 
 /** Output of a step. If branches of a plan return different steps, the union of their outputs. */
@@ -183,14 +175,13 @@ export function defineTask(
     run,
     plan,
     workflow,
-    sharesKnowledge = false,
+    sharesKnowledge = workflow === undefined,
   } = definition;
   validName('task', name);
   // A definition may be a copy of another task.
   const fields = without(definition, ['planCode']);
   warnOfUnknown(`the task "${name}"`, fields, TASK_FIELDS);
   const unknown = unknownFields(fields, TASK_FIELDS);
-  const notes: TaskNotes = { unknown, isolatesSteps: definition.sharesKnowledge === false };
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);
   if (typeof input?.['~standard']?.validate !== 'function') throw invalid('`input` to be a Standard Schema');
@@ -208,7 +199,7 @@ export function defineTask(
     input,
     ...(queue && { queue }),
     ...sharing,
-    ...((unknown.length > 0 || notes.isolatesSteps) && { [NOTES]: notes }),
+    ...(unknown.length > 0 && { [UNKNOWN_FIELDS]: unknown }),
     ...(schedule === undefined ? {} : { schedule: declareSchedule(name, input, schedule) }),
   };
   const isSingle = [run, plan, workflow].filter((one) => one !== undefined).length === 1;

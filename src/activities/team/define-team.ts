@@ -1,22 +1,19 @@
 import { CadreError } from '../../core/errors/failures';
 import { EXTENSION_FIELDS } from '../../storage/temporal-extensions';
 import { type AnyAgent, unknownAgentFields } from '../define-agent';
-import type { CadreConfig } from '../define-config';
+import type { CadreConfig } from './cadre-config';
 import { wholeTeam } from '../delegation/whole-team';
-import { type Task, readTaskNotes } from '../tasks/define-task';
+import { type Task, unknownTaskFields } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
-import { addDefaultLeadership } from './default-leadership';
-import { markTeam } from './team-mark';
 import { checkNames } from './check-names';
 
-/** Marks a delegate that the configuration does not list. The value is the original, or true in earlier releases. */
+/** Marks a delegate that the configuration does not list. The value is the original. */
 const ADDED = Symbol.for('cadre.added-delegate');
 
 const TEAM_FIELDS = {
   cadre: true,
   agents: true,
   tasks: true,
-  embedded: true,
   budget: true,
   tenantBudget: true,
   leadership: true,
@@ -46,19 +43,19 @@ export function defineTeam(
 ): CadreConfig & { readonly agents: readonly AnyAgent[]; readonly tasks: readonly Task[] } {
   const unknown = Object.keys(config).filter((field) => !Object.hasOwn(TEAM_FIELDS, field));
   refuseFields('the team', unknown, `The options are ${Object.keys(TEAM_FIELDS).join(', ')}`);
-  const { embedded = false } = config;
-  const agents = withAgentDefaults(readList('agents', config.agents, 'defineAgent or modelAgent', isAgent));
+  const agents = resolveAgents(readList('agents', config.agents, 'defineAgent or modelAgent', isAgent));
   checkNames(agents);
-  const tasks = withTaskDefaults(readList('tasks', config.tasks, 'defineTask', isTask));
-  return addDefaultLeadership(markTeam({ ...config, agents, tasks, embedded }));
+  const tasks = readList('tasks', config.tasks, 'defineTask', isTask);
+  checkTaskOptions(tasks);
+  return { ...config, agents, tasks };
 }
 
-/** Returns the agents and their delegates as members of a team. Throws ConfigInvalid for an unknown option. */
-export function withAgentDefaults(agents: readonly AnyAgent[]): AnyAgent[] {
+/** Returns the agents and their delegates. Throws ConfigInvalid for an unknown option. */
+export function resolveAgents(agents: readonly AnyAgent[]): AnyAgent[] {
   const kept = dropReplacedDelegates(agents);
   return wholeTeam(kept).map((agent, index) => {
     refuseFields(`the agent "${agent.name}"`, unknownAgentFields(agent), CORRECT);
-    return markTeam(index < kept.length ? agent : { ...agent, [ADDED]: agent });
+    return index < kept.length ? agent : { ...agent, [ADDED]: agent };
   });
 }
 
@@ -71,25 +68,13 @@ function dropReplacedDelegates(agents: readonly AnyAgent[]): AnyAgent[] {
     if (listed.some(({ name }) => name === agent.name)) return false;
     const original = agent[ADDED];
     const namesakes = delegates.filter(({ name }) => name === agent.name);
-    return original === true || namesakes.length === 0 || namesakes.some((one) => one === original);
+    return namesakes.length === 0 || namesakes.some((one) => one === original);
   });
 }
 
-/** Returns the tasks as members of a team. Throws ConfigInvalid for an unknown option. */
-export function withTaskDefaults(tasks: readonly Task[]): Task[] {
-  return tasks.map((task) => {
-    const { unknown = [] } = readTaskNotes(task);
-    refuseFields(`the task "${task.name}"`, unknown, CORRECT);
-    if (hasKnowledgeRule(task)) return task;
-    const { plan } = task;
-    const sharing = { sharesKnowledge: true } as const;
-    return { ...task, ...sharing, ...(plan && { plan: (input) => ({ ...plan(input), ...sharing }) }) };
-  });
-}
-
-/** Returns true if no default decides whether the steps of `task` share knowledge. */
-export function hasKnowledgeRule(task: Task): boolean {
-  return Boolean(readTaskNotes(task).isolatesSteps || task.sharesKnowledge) || task.workflow !== undefined;
+/** Throws ConfigInvalid if a task has an unknown option. */
+export function checkTaskOptions(tasks: readonly Task[]): void {
+  for (const task of tasks) refuseFields(`the task "${task.name}"`, unknownTaskFields(task), CORRECT);
 }
 
 const CORRECT = 'Correct its spelling or remove it; docs/reference/api.md lists the options';

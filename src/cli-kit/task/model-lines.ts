@@ -3,9 +3,9 @@ import type { LoadedConfig } from '../../assembly/config';
 import type { Output } from '../output';
 import { withEnvFileHint } from '../../util/env/env-file';
 
-/** Writes which model the embedded agents use. Writes nothing if the team does not contain them. */
-export function writeModel({ embedded }: LoadedConfig, output: Output): void {
-  if (!embedded) return;
+/** Writes which model the embedded agents use. Writes nothing for a configured team. */
+export function writeModel({ file }: LoadedConfig, output: Output): void {
+  if (file !== undefined) return;
   const model = chosenModel();
   output.line(
     model === undefined
@@ -15,8 +15,8 @@ export function writeModel({ embedded }: LoadedConfig, output: Output): void {
 }
 
 /** Warns if the configuration of that model is incomplete. */
-export function warnModelConfig({ embedded }: LoadedConfig, output: Output): void {
-  const model = embedded ? chosenModel() : undefined;
+export function warnModelConfig({ file }: LoadedConfig, output: Output): void {
+  const model = file === undefined ? chosenModel() : undefined;
   const problem = model === undefined ? undefined : modelConfigError(model);
   if (problem === undefined) return;
   output.warn(`${model} cannot be used: ${problem.message}. The embedded agents work without it.`);

@@ -24,7 +24,7 @@ export const FAILURES = {
   PlanInvalid: { retryable: false, fix: 'Correct the plan and start again. No step was started.' },
   PlanMissing: {
     retryable: false,
-    fix: 'Run a task from the configuration (`cadre tasks` lists them), pass a plan with `--plan FILE`, or add an agent named "planner". With `defineConfig`, you can also set CADRE_MODEL=provider/model.',
+    fix: 'Run a task from the configuration (`cadre tasks` lists them), pass a plan with `--plan FILE`, or add an agent named "planner".',
   },
   AgentUnknown: {
     retryable: false,

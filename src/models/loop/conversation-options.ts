@@ -75,8 +75,6 @@ export interface Conversation<Value> {
   readonly hasOwnLoop?: boolean;
   /** Returns the rights of a tool by its name. */
   readonly rights: (tool: string) => ToolRights;
-  /** The rights in the agent's definition. Present if a turn has added approvals to them. */
-  readonly declaredRights?: (tool: string) => ToolRights;
   /** Creates the tool loop of the AI SDK. */
   readonly loop: (settings: LoopSettings) => Loop;
   /** Text of the first user message, or the first messages. A transcript that has begun keeps its own. */

@@ -35,8 +35,7 @@ export async function prepareCall(
   const { settings: returned, head, isChanged } = await runHook(conversation, options, models, isAnswered);
   const settings = keepActiveTools(returned, conversation.activeTools);
   if (conversation.hasOwnLoop) checkParts(conversation.tools.agent, head);
-  else
-    checkSdkSettings(conversation.tools.agent, settings, conversation.declaredRights ?? conversation.rights);
+  else checkSdkSettings(conversation.tools.agent, settings, conversation.rights);
   return {
     settings: { ...settings, ...checkCalls(conversation, settings) },
     head,

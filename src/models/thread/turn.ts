@@ -27,11 +27,9 @@ import { buildPrompt, toMessages } from '../prompts/prompt';
 import { modelName } from '../providers/model-object';
 import { type MessageFunction, PromptFunctions } from '../prompts/prompt-functions';
 import type { Conversing } from '../loop/transcript';
-import type { ConversationTrust } from '../tools/trust';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { TurnHooks } from '../loop/conversation-options';
 import type { AnswerEnding } from '../loop/sdk-loop';
-import type { ToolRights } from '../tools/tool-types';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import { adoptFiles } from '../../storage/store-file';
 import { ImportedPrompts } from './imported-prompts';
@@ -164,8 +162,6 @@ export class Turn<Input> {
     };
     const conversation: Conversing<Value> = {
       ...given,
-      declaredRights: given.rights,
-      rights: (tool) => askingRights(given.rights(tool), tools.trust),
       prompt,
       turn,
     };
@@ -234,18 +230,6 @@ export class Turn<Input> {
     });
     return made.length === 0 ? asSent : withAttachments(made, sent.files);
   }
-}
-
-/** Makes a write tool ask for approval when it would otherwise be refused. */
-function askingRights(rights: ToolRights, trust: ConversationTrust): ToolRights {
-  if (trust.asksBeforeWrites) return rights;
-  if (rights.approval || rights.effect === 'read' || rights.allowWritesAfterUntrusted) return rights;
-  return {
-    ...rights,
-    get approval() {
-      return trust.hasReadUntrusted;
-    },
-  };
 }
 
 function missingRecords(turn: string): CadreError {

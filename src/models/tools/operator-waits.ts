@@ -3,7 +3,6 @@
  * the agents' options, so it misses untrusted text that code passes in: inputs from `run`, prompts and imports.
  */
 import type { AnyAgent } from '../../activities/define-agent';
-import { hasTeamDefaults } from '../../activities/team/team-mark';
 import { readChecked } from '../act';
 import { isAgent } from '../delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from './declared-tools';
@@ -25,7 +24,7 @@ const LET_USER_ANSWER =
 /** Returns one warning per agent with such tools. `agents`: the whole team, with its delegates. */
 export function findOperatorWaits(agents: readonly AnyAgent[]): OperatorWaitWarning[] {
   const sources = findSources(agents);
-  const waits = agents.filter(hasTeamDefaults).flatMap((agent) => {
+  const waits = agents.flatMap((agent) => {
     const read = sources.get(agent.name) ?? [];
     const writes = listDeclaredTools(agent).filter(asksOperator);
     return read.length > 0 && writes.length > 0 ? [{ agent, read, writes }] : [];

@@ -69,7 +69,7 @@ export function approveCall(
 }
 
 /**
- * Asks a person about a write after untrusted text from `origin`, in a team of `defineTeam`. Returns the refusal for the
+ * Asks a person about a write after untrusted text from `origin`. Returns the refusal for the
  * model, also if there is no answer in time. Steps may be waiting for this question, so its text and `about` must not change.
  */
 export async function approveAfterUntrusted(
@@ -100,9 +100,9 @@ function explainTrust(origin: string, tool: string): string {
 }
 
 /**
- * Asks a person about a write after untrusted text from another agent, in a team of `defineConfig`. Throws an error for
- * the model if the person refuses. `sent`: the input as the model sent it. Steps may be waiting for this question, so its
- * text and `about` must not change.
+ * Asks a person about a write after untrusted text from another agent, if the call's recorded terms have no cause.
+ * Throws an error for the model if the person refuses. `sent`: the input as the model sent it. Steps may be waiting for
+ * this question, so its text and `about` must not change.
  */
 export async function approveAfterAgentText(
   context: Pick<AgentContext, 'ask' | 'decide'>,

@@ -21,8 +21,7 @@ export interface ToolRights<Input = unknown> {
   readonly approval?: ToolApproval<Input>;
   /**
    * `read`: the tool changes nothing. `write`: the tool may change something. It asks a person after the model
-   * has read untrusted text, such as tool results and outputs of other steps. In a team of `defineConfig`, it is
-   * refused instead. Default `write`.
+   * has read untrusted text, such as tool results and outputs of other steps. Default `write`.
    */
   readonly effect?: 'read' | 'write';
   /**

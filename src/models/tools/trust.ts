@@ -1,7 +1,6 @@
 /**
  * Tracks the untrusted text that a conversation has read. After such text, a tool that may write asks a person, unless
- * its rights allow it. In a team of `defineConfig` it is refused instead, unless it has `approval` or the text came only
- * from other agents.
+ * its rights allow it. Voters and compensations cannot ask, so their calls are refused.
  *
  * Text restricts the tools of an answer only if the model had it when it gave that answer. So a retry decides the same.
  */
@@ -21,7 +20,6 @@ export class ConversationTrust {
   /** The form in which the transcript stores it. */
   state: Trust = { calls: 0, nextFromAgents: false, fromAgents: false };
 
-  /** `asksBeforeWrites`: true in a team of `defineTeam`. */
   constructor(
     { inputFrom, caller }: Pick<AgentContext, 'inputFrom' | 'caller'>,
     readonly asksBeforeWrites: boolean,

@@ -5,7 +5,7 @@ import { agentsByName } from '../../activities/definition/agents-by-name';
 import { Budgets } from '../../activities/budget/budgets';
 import type { SendToAccount } from '../../activities/budget/local-account';
 import type { AnyAgent } from '../../activities/define-agent';
-import type { CadreConfig } from '../../activities/define-config';
+import type { CadreConfig } from '../../activities/team/cadre-config';
 import { LocalRun } from '../../activities/local-run/local-run';
 import { type LocalTeam, localTeam } from '../../activities/local-run/local-team';
 import type { RunRecord } from '../../activities/local-run/run-record';
@@ -41,7 +41,6 @@ import { type LocalSaves, memoryOf } from '../save-knowledge';
 import { localMap } from './local-map';
 import { RowPlanner } from '../../features/batch/worker/row-planner';
 import { keepActMark } from '../../activities/definition/built-in-mark';
-import { resolveDefaults, warnOfDeprecated } from '../../activities/team/defaults';
 
 /** Options that `callTask` and `crashTest` have in common. */
 export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context' | 'tenant'> {
@@ -103,7 +102,6 @@ export class LocalTask {
       typeof options.config === 'object'
         ? resolveConfig(options.config, process.cwd())
         : await importConfig(options.config);
-    warnOfDeprecated(resolveDefaults(config), 'config');
     warnOfIgnored(owner, config, ['onQuestion', 'onEnd', 'onTurnEnd'], 'use TestCadre to test hooks');
     const budget = options.budget && readBudget(options.budget);
     const agents = agentsByName(config.agents.map(withoutPool));

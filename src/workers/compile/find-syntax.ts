@@ -5,8 +5,6 @@ import { valueAt } from '../../core/values/json';
 export type Syntax =
   | 'jsx'
   | 'decorator'
-  /** A decorator of anything but a class. */
-  | 'member decorator'
   | 'field decorator'
   | 'parameter decorator'
   /** The initializer of a field reads a parameter property, as in `url = this.config.url`. */
@@ -39,7 +37,6 @@ export function findSyntax(file: string, source: string): ReadonlySet<Syntax> {
   for (const node of nodes) {
     if (node.type?.startsWith('JSX')) found.add('jsx');
     if (isDecorated(node)) found.add('decorator');
-    if (isDecorated(node) && !isClass(node)) found.add('member decorator');
     if (isDecorated(node) && FIELDS.has(node.type ?? '') && !(node as swc.ClassProperty).isStatic)
       found.add('field decorator');
     if (isClass(node) && hasDependentField(node as swc.Class)) found.add('dependent field');

@@ -3,7 +3,6 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { wholeTeam } from '../../activities/delegation/whole-team';
 import { isToolAgent } from '../../activities/definition/model-agent-mark';
 import type { Task } from '../../activities/tasks/define-task';
-import { hasTeamDefaults } from '../../activities/team/team-mark';
 import { EARLIER_DIGITS, TEAM_DIGITS } from '../../core/team/same-team';
 import { digest } from '../../util/digest';
 import { hashDefinition } from './definition-hash';
@@ -17,7 +16,7 @@ export function teamHash(agents: readonly AnyAgent[], tasks: readonly Task[] = [
   const members = [
     ...wholeTeam(agents)
       .filter((agent) => !isAddedByCadre(agent))
-      .map((agent) => `agent ${agent.name} ${hasTeamDefaults(agent)} ${hashDefinition(agent)}`),
+      .map((agent) => `agent ${agent.name} true ${hashDefinition(agent)}`),
     ...tasks.map((task) => `task ${task.name} ${hashDefinition(task)}`),
   ];
   const earlier = listEarlierHashes(agents, tasks).map((hash) => hash.slice(0, EARLIER_DIGITS));

@@ -1,6 +1,6 @@
 // Tests which changes the steps of one task see, without a server.
 import { z } from 'zod';
-import { type AgentContext, ApplicationFailure, defineConfig, defineTask, step } from '../../../src';
+import { type AgentContext, ApplicationFailure, defineTask, defineTeam, step } from '../../../src';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import { Replica } from '../../../src/knowledge';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
@@ -31,7 +31,7 @@ async function run(
     sharesKnowledge,
     run: (_, context) => body(context),
   });
-  const config = defineConfig({ embedded: false, agents, tasks: [task] });
+  const config = defineTeam({ agents, tasks: [task] });
   return callTask('work', null, { config, knowledge, full: true });
 }
 
@@ -54,7 +54,7 @@ test('a task with a plan shares too', async () => {
     sharesKnowledge: true,
     plan,
   });
-  const config = defineConfig({ embedded: false, agents, tasks: [task] });
+  const config = defineTeam({ agents, tasks: [task] });
   expect(await callTask('work', null, { config })).toEqual(['found']);
 });
 

@@ -225,7 +225,6 @@ describe('planning', () => {
       ['if the only agent of a team gets the goal', inTeam(echo), {}, true],
       ['unless the planner refuses', inTeam(planning({ ...plan, sharesKnowledge: false }), echo), {}, false],
       ['unless the caller has given it', inTeam(planning(plan), echo), { plan }, undefined],
-      ['unless the agents have the deprecated defaults', [planning(plan), echo], {}, undefined],
     ])('%s', async (_case, agents, request, expected) => {
       const outcome = (await end('plan', request, { agents })) as { plan: Plan };
       expect(outcome.plan.sharesKnowledge).toBe(expected);

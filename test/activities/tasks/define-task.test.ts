@@ -67,6 +67,7 @@ test('the steps that the function adds become a plan, with ids from the agents a
       },
     ],
     result: 'last',
+    sharesKnowledge: true,
   });
   expect(planProblems(plan, undefined)).toEqual([]);
 });

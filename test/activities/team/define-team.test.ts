@@ -1,17 +1,10 @@
 import { z } from 'zod';
-import {
-  type CadreConfig,
-  defineAgent,
-  defineConfig,
-  defineTask,
-  defineTeam,
-  modelAgent,
-  step,
-} from '../../../src';
+import { type CadreConfig, defineAgent, defineTask, defineTeam, modelAgent, step } from '../../../src';
 import { resolveConfig, workerOptions } from '../../../src/assembly/config';
 import { checkGoalAllowed } from '../../../src/assembly/plan-check';
 import { researchTeam } from '../../../src/entries/research';
 import { callTask } from '../../../src/testing';
+import { resolveLeadership } from '../../../src/workers/worker-options';
 
 const common = { description: 'For tests', input: z.any() };
 const plain = { ...common, output: z.any(), act: () => 1 };
@@ -24,35 +17,23 @@ test('a team has no built-in agents and no planner, even with a model', () => {
   process.env['CADRE_MODEL'] = 'openai/gpt-6-luna';
   const agents = [defineAgent({ ...plain, name: 'a' }), defineAgent({ ...plain, name: 'b' })];
   expect(names(defineTeam({ agents }))).toEqual(['a', 'b', 'person']);
-  expect(names(defineConfig({ agents, embedded: false }))).toContain('planner');
-  expect(names(defineTeam({ agents: researchTeam() }))).toEqual(names(defineConfig({})));
+  expect(names({ agents })).toEqual(['a', 'b', 'person']);
 });
 
-test.each([
-  ['nothing', {}, 'server'],
-  ['a leader agent', { agents: [defineAgent({ ...plain, name: 'assigner' })] }, undefined],
-  ['a lease', { lease: 5000 }, undefined],
-  ['an election', { leadership: 'elected' as const }, 'elected'],
-])('a team that asks for %s has the leadership %j', (_name, config, leadership) => {
-  expect(resolveConfig(defineTeam(config), '.').leadership).toBe(leadership);
-});
-
-describe('the leadership of a copied team', () => {
+describe('the leadership', () => {
   const agents = [defineAgent({ ...plain, name: 'assigner' })];
   const team = defineTeam({});
 
-  test.each<[string, CadreConfig, string | undefined]>([
-    ['stays without a change', { ...team }, 'server'],
-    ['follows a new leader agent', { ...team, agents }, undefined],
-    ['follows a new lease', { ...team, lease: 5000 }, undefined],
-    ['follows a removed leader agent', { ...defineTeam({ agents }), agents: [] }, 'server'],
-    ['follows a leader agent in a later copy', { ...defineTeam(team), agents }, undefined],
-    ['is explicit in the original', { ...defineTeam({ leadership: 'server' }), agents }, 'server'],
-    ['is explicit in the copy', { ...team, agents, leadership: 'server' }, 'server'],
-    ['was assigned', { ...Object.assign(defineTeam({}), { leadership: 'elected' as const }) }, 'elected'],
-  ])('%s', (_name, copy, leadership) => {
-    expect(defineTeam(copy).leadership).toBe(leadership);
-    expect(workerOptions(resolveConfig(copy, '.')).leadership).toBe(leadership);
+  test.each<[string, string, CadreConfig]>([
+    ['a team', 'server', team],
+    ['a plain object', 'server', {}],
+    ['a copy with a new leader agent', 'elected', { ...team, agents }],
+    ['a copy with a new lease', 'elected', { ...team, lease: 5000 }],
+    ['a copy without its leader agent', 'server', { ...defineTeam({ agents }), agents: [] }],
+    ['a copy of a team that names it', 'server', { ...defineTeam({ leadership: 'server' }), agents }],
+    ['a copy that names it', 'elected', { ...team, leadership: 'elected' }],
+  ])('of %s is %s', (_name, leadership, config) => {
+    expect(resolveLeadership(workerOptions(resolveConfig(config, '.'))).leadership).toBe(leadership);
   });
 });
 
@@ -73,9 +54,10 @@ describe('a misspelt option', () => {
     expect(() => defineTeam(config)).toThrow(`\`compensat\` is not an option of ${owner}.`);
   });
 
-  test('is an error in a copy of a team, but not with defineConfig', () => {
+  test('is an error in a copy of a team, and in a plain object', () => {
     expect(() => names({ ...defineTeam({}), agents: [agent] })).toThrow('`compensat`');
-    expect(names(defineConfig({ agents: [agent], tasks: [task] }))).toContain('a');
+    expect(() => names({ agents: [agent] })).toThrow('`compensat`');
+    expect(() => names({ tasks: [task] })).toThrow('`compensat`');
   });
 });
 
@@ -113,13 +95,14 @@ test('a list with another value than an agent or a task is refused', () => {
 
 test('an unknown name is never a goal', () => {
   const tasks = [defineTask({ ...common, name: 'trip', run: () => 1 })];
-  const check = (config: object, goal?: string) => () => checkGoalAllowed(resolveConfig(config, '.'), goal);
+  const check = (config: object, goal?: string) => () =>
+    checkGoalAllowed(resolveConfig(config, '.', 'cadre.config.ts'), goal);
   const research = defineTeam({ agents: researchTeam(), tasks });
   expect(check(defineTeam({ tasks }), 'book a trip')).toThrow('No task is named "book a trip" (tasks: trip)');
   expect(check(defineTeam({ tasks }))).toThrow('Expected the name of a task (tasks: trip)');
+  expect(check({ tasks }, 'trp')).toThrow('No task is named "trp"');
   expect(check(research, 'trp')).toThrow('No task is named "trp"');
   expect(check(research, 'Who is on call?')).not.toThrow();
-  expect(check(defineConfig({ tasks }), 'trp')).not.toThrow();
 });
 
 describe('a step sees what its task has learned', () => {
@@ -145,7 +128,7 @@ describe('a step sees what its task has learned', () => {
     ['with run', defineTeam, run({}), true],
     ['with a plan', defineTeam, plan, true],
     ['unless it opts out', defineTeam, run({ sharesKnowledge: false }), false],
-    ['but not with defineConfig', defineConfig, run({}), false],
+    ['also in a plain object', (config: CadreConfig) => config, run({}), true],
   ])('%s', async (_name, define, task, knew) => {
     expect(await callTask('t', {}, { config: define({ agents: [learner], tasks: [task] }) })).toBe(knew);
   });

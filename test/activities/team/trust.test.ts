@@ -1,4 +1,4 @@
-import { type AnyAgent, defineConfig, defineTeam, modelAgent } from '../../../src';
+import { defineTeam, modelAgent } from '../../../src';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { ScriptedModel, TestCadre, callAgent, callTask, crashTest } from '../../../src/testing';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -6,11 +6,9 @@ import { QUESTION, makeComplaint, makeSupport, refunds } from './shop';
 
 const folder = TemporaryFolder.ofEachTest();
 const partsOf = (support = makeSupport()) => ({ agents: [support], tasks: [makeComplaint(support)] });
-const memberOf = (support = makeSupport()) => defineTeam({ agents: [support] }).agents[0] as AnyAgent;
 const asked = { type: 'QuestionAsked', message: expect.stringContaining(QUESTION) };
 
 beforeEach(() => void (refunds.length = 0));
-afterEach(() => jest.restoreAllMocks());
 
 test.each([
   ['a plain tool', {}],
@@ -30,8 +28,11 @@ test('the advice of the question removes it', async () => {
   expect(refunds).toEqual([7]);
 });
 
-test('defineConfig still refuses the tool', async () => {
-  expect(await callTask('complaint', {}, { config: defineConfig(partsOf()) })).toContain('not available');
+test.each<[string, () => Promise<unknown>]>([
+  ['callTask with a plain object', () => callTask('complaint', {}, { config: partsOf() })],
+  ['callAgent with a plain agent', () => callAgent(makeSupport(), 'Broken')],
+])('%s asks too', async (_name, run) => {
+  await expect(run()).rejects.toThrow(QUESTION);
   expect(refunds).toEqual([]);
 });
 
@@ -51,20 +52,12 @@ test('a delegate has the rule of its team', async () => {
   await expect(callTask('complaint', {}, { config })).rejects.toThrow(QUESTION);
 });
 
-test.each([
-  ['trusts the first tool', memberOf(makeSupport({ order: { trusted: true } }))],
-  ['returns to defineConfig', makeSupport()],
-])('a call that waits asks the same question after a deployment that %s', async (_name, deployed) => {
+test('a call that waits asks the same question after a deployment that trusts the first tool', async () => {
+  const deployed = makeSupport({ order: { trusted: true } });
   const artifacts = new FileArtifactStore(folder.path);
-  await expect(callAgent(memberOf(), 'Broken', { artifacts })).rejects.toMatchObject(asked);
+  await expect(callAgent(makeSupport(), 'Broken', { artifacts })).rejects.toMatchObject(asked);
   await expect(callAgent(deployed, 'Broken', { artifacts, attempt: 2 })).rejects.toMatchObject(asked);
   expect(refunds).toEqual([]);
-});
-
-test('callAgent applies the rule of the configuration in the working directory, without loading it', async () => {
-  folder.write('cadre.config.ts', 'throw new Error(); export default defineTeam({});');
-  jest.spyOn(process, 'cwd').mockReturnValue(folder.path);
-  await expect(callAgent(makeSupport(), 'Broken')).rejects.toMatchObject(asked);
 });
 
 test('no crash lets a refused refund through', async () => {
@@ -73,17 +66,24 @@ test('no crash lets a refused refund through', async () => {
   expect(refunds).toEqual([]);
 }, 120_000);
 
-test('the question expires as a refusal', async () => {
-  const cadre = await TestCadre.create(defineTeam({ cadre: 'shop', ...partsOf() }));
-  try {
-    const task = await cadre.client.start('complaint', {});
-    expect(await cadre.asked(task, 'support')).toMatchObject({
-      question: QUESTION,
-      about: { tool: 'refund', input: { id: 7 }, untrusted: 'the result of the tool order' },
-    });
-    expect(await task.result()).toContain('no person approved it within 24 hours');
-    expect(refunds).toEqual([]);
-  } finally {
-    await cadre.close();
-  }
-}, 120_000);
+test.each([
+  ['a team', defineTeam({ cadre: 'shop', ...partsOf() })],
+  ['plain agents', partsOf()],
+])(
+  'with %s in TestCadre, the question expires as a refusal',
+  async (_name, team) => {
+    const cadre = await TestCadre.create(team);
+    try {
+      const task = await cadre.client.start('complaint', {});
+      expect(await cadre.asked(task, 'support')).toMatchObject({
+        question: QUESTION,
+        about: { tool: 'refund', input: { id: 7 }, untrusted: 'the result of the tool order' },
+      });
+      expect(await task.result()).toContain('no person approved it within 24 hours');
+      expect(refunds).toEqual([]);
+    } finally {
+      await cadre.close();
+    }
+  },
+  120_000,
+);

@@ -392,7 +392,7 @@ function source(folder: string): string {
   return `
 const { existsSync } = require('node:fs');
 const { join } = require('node:path');
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { TemporalBreakers } = require(${JSON.stringify(join(ROOT, 'dist', 'client', 'breaker', 'breakers.js'))});
 (${waitForAnswers.toString()})(TemporalBreakers, 'model');
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
@@ -409,8 +409,7 @@ const make = (name, breaker) =>
     },
   });
 const model = { key: 'model', window: { calls: 4 }, minimumCalls: 2, cooldown: ${COOLDOWN}, cooldownMax: ${COOLDOWN} };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [make('writer', model), make('critic', model), make('spare', { key: 'it\\'s spare' })],
 });
 `;

@@ -8,11 +8,10 @@ import { CliStage } from '../../support/cli-stage';
 let cli: CliStage;
 
 const SOURCE = `
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const cost = { tokens: 100, microUsd: 1500, calls: 1 };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   budget: { money: 2 },
   agents: [
     defineAgent({
@@ -128,10 +127,10 @@ test('a task that reaches its budget shows how to continue, and continues with a
 test('a task that was undone at its budget shows how to run it again with a higher one', async () => {
   cli.folder.write(
     'undoing.config.js',
-    `const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+    `const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const any = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const booker = defineAgent({ name: 'booker', description: 'books', input: any, output: any, act: () => 'booked', compensate() {} });
-module.exports = defineConfig({ cadre: 'undoing', embedded: false, agents: [booker] });`,
+module.exports = defineTeam({ cadre: 'undoing', agents: [booker] });`,
   );
   const steps = [step('room', 'booker'), step('train', 'booker', { needs: ['room'] })];
   const plan = cli.folder.write('trip.json', JSON.stringify({ steps }));

@@ -183,7 +183,7 @@ describe('after calls of models', () => {
 });
 
 const SOURCE = `
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { priceOf, usageOf } = require(${JSON.stringify(join(ROOT, 'dist', 'models', 'cost', 'prices.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act) =>
@@ -199,8 +199,7 @@ const ask = ({ model, tokens }, { calls }) =>
 const unseen = { tokens: 50, microUsd: 10, calls: 1, inputTokens: 0, cachedTokens: 0, outputTokens: 0, unseen: 1 };
 const lose = (_input, { calls }) =>
   calls.run({ kind: 'model', name: 'own/lost', request: 1, run: async () => 1, usageOf: () => ({ model: 'own/lost', ...unseen }) });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [make('asks', ask), make('tells', ask), make('mute', () => 'nothing'), make('loses', lose)],
 });
 `;

@@ -16,7 +16,7 @@ let client: CadreClient;
 
 const SOURCE = `
 const { appendFileSync } = require('node:fs');
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const write = (what, { task, step }) => appendFileSync('ledger', what + ' ' + task + ' ' + step + '\\n');
 const make = (name, act, startToClose) =>
@@ -32,8 +32,7 @@ const hold = (_input, context) => {
   return new Promise((_resolve, reject) =>
     context.signal.addEventListener('abort', () => reject(context.signal.reason)));
 };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('booker', (_input, context) => write('do', context), 60000),
     make('held', hold, 1000),

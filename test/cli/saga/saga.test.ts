@@ -8,12 +8,11 @@ let cli: CliStage;
 
 const SOURCE = `
 const { existsSync } = require('node:fs');
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act, more = {}) =>
   defineAgent({ name, description: name, input: anything, output: anything, act, policy: { retry: { maximumAttempts: 1 } }, ...more });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('booker', () => 'booked', {
       compensation: { retry: { maximumAttempts: 1 } },

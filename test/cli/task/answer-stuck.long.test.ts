@@ -4,10 +4,10 @@ import { type CliProcess, ROOT, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 
 const SOURCE = `
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const pay = defineAgent({ name: 'pay', description: 'Pays', input: anything, output: anything, act: () => 'paid' });
-module.exports = defineConfig({ embedded: false, cadre: 'changed', workflows: './flows.js', agents: [pay] });
+module.exports = defineTeam({ cadre: 'changed', workflows: './flows.js', agents: [pay] });
 `;
 
 let cli: CliStage;

@@ -7,12 +7,11 @@ import { CliStage } from '../../support/cli-stage';
 let cli: CliStage;
 
 const SOURCE = `
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act, more = {}) =>
   defineAgent({ name, description: name, input: anything, output: anything, act, ...more });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('draft', () => ({ amount: 42 }), { compensate: () => undefined }),
     make('bulk', () => 'x'.repeat(50_000)),

@@ -11,7 +11,7 @@ import { CliStage } from '../../support/cli-stage';
 import { ONE_CALL } from '../../support/usage';
 
 const SOURCE = `
-const { defineAgent, defineConfig, defineTask } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const policy = { retry: { maximumAttempts: 1 } };
 const make = (name, act) => defineAgent({ name, description: name, input: anything, output: anything, act, policy });
@@ -33,7 +33,7 @@ const trip = defineTask({
     return Promise.race([receive('signed', { within: '7 days' }), sleep('9 days')]);
   },
 });
-module.exports = defineConfig({ embedded: false, agents: [flights, cars, lead], tasks: [trip] });
+module.exports = defineTeam({ agents: [flights, cars, lead], tasks: [trip] });
 `;
 const WAITS = /waits for the message "signed" until \d{4}-\S+ \S+ UTC/;
 

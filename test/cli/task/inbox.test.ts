@@ -6,10 +6,10 @@ import { CliStage } from '../../support/cli-stage';
 let cli: CliStage;
 
 const SOURCE = `
-const { ApplicationFailure, defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { ApplicationFailure, defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act) => defineAgent({ name, description: name, input: anything, output: anything, act });
-module.exports = defineConfig({
+module.exports = defineTeam({
   agents: [
     make('clerk', async (about, { ask }) =>
       (await ask({ name: 'pay', question: 'Shall I pay\\nthis?', options: ['yes', 'not now'], from: ['ada'], about, answerWithin: '1 day' })).answer),

@@ -123,7 +123,7 @@ describe('cadre worker', () => {
   });
 
   test('of a team without the built-in agents prints nothing about a model', async () => {
-    const config = cli.folder.write('own.config.js', 'module.exports = { embedded: false, agents: [] };');
+    const config = cli.folder.write('own.config.js', 'module.exports = { agents: [] };');
     const worker = cli.start(['worker', '--config', config, '--cadre', 'own']);
     await worker.says(/worker ready/);
     expect(worker.stdout).not.toMatch(/no model|Model/);

@@ -7,10 +7,9 @@ import { CliStage } from '../../support/cli-stage';
 let cli: CliStage;
 
 const SOURCE = `
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [defineAgent({ name: 'pay', description: 'pays', input: anything, output: anything, act: () => 'paid' })],
 });
 `;

@@ -1,5 +1,5 @@
 // Runs the main commands against a real server.
-import { readFileSync } from 'node:fs';
+import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { step } from '../../support/agents';
 import { type CliProcess, json, jsonLines, sane } from '../../support/cli';
@@ -34,9 +34,11 @@ describe('cadre worker', () => {
 
 describe('cadre run', () => {
   test('answers the example question, writes the report, and prints its path and its first lines', async () => {
-    const embedded = cli.folder.write('embedded.config.js', 'module.exports = {};');
-    const args = ['--cadre', 'embedded', '--config', embedded, '--reports', 'out', '--id', 'main-job'];
-    const ended = await cli.run(['run', ...args]);
+    const args = ['--cadre', 'embedded', '--reports', 'out', '--id', 'main-job'];
+    renameSync(team.config, `${team.config}.away`);
+    const ended = await cli
+      .run(['run', ...args])
+      .finally(() => renameSync(`${team.config}.away`, team.config));
     sane(ended);
     expect(ended.stderr).toBe('');
     expect(ended.code).toBe(0);
@@ -72,7 +74,7 @@ describe('cadre run', () => {
     ['does not mention a running worker with the same agents', 'cadre.config.js', false],
     ['warns about a running worker with other agents', 'other.config.js', true],
   ])('%s', async (_what, config, warns) => {
-    cli.folder.write('other.config.js', 'module.exports = { embedded: false };');
+    cli.folder.write('other.config.js', 'module.exports = {};');
     const plan = team.plan('same', step('a', 'echo', { input: 1 }));
     const { code, stdout } = await cli.run(['run', 'a goal', '--config', config, '--plan', plan]);
     expect(code).toBe(0);

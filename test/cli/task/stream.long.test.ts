@@ -21,9 +21,8 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write(
     'cadre.config.js',
-    `const { defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
-module.exports = defineConfig({
-  embedded: false,
+    `const { defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+module.exports = defineTeam({
   agents: [modelAgent({
     name: 'clerk',
     description: 'decides',

@@ -9,7 +9,7 @@ beforeAll(async () => {
   cli.folder.install('zod');
   cli.folder.write(
     'cadre.config.ts',
-    `import { defineAgent, defineConfig, defineTask, step } from 'cadre';
+    `import { defineAgent, defineTask, defineTeam, step } from 'cadre';
     import { z } from 'zod';
     const echo = defineAgent({ name: 'echo', description: 'Echoes', input: z.unknown(), output: z.unknown(), act: (input) => input });
     const note = defineTask({
@@ -18,7 +18,7 @@ beforeAll(async () => {
       input: z.object({ topic: z.string(), words: z.number().default(300), tags: z.array(z.string()).optional(), draft: z.boolean().optional() }),
       plan: (input) => step(echo, input),
     });
-    export default defineConfig({ cadre: 'notes', agents: [echo], tasks: [note], embedded: false });`,
+    export default defineTeam({ cadre: 'notes', agents: [echo], tasks: [note] });`,
   );
 });
 
@@ -45,28 +45,15 @@ test('cadre run takes the fields of a task as options, and prints what the task 
   expect(ended.stderr).toContain('goal    note: topic the tides');
 });
 
-test('a goal goes to the only agent, and a team of several agents needs a plan, which is reported before anything starts', async () => {
-  const agent = (name: string) =>
-    `defineAgent({ name: '${name}', description: 'x', input: z.object({ text: z.string() }), output: z.string(), act: ({ text }) => text.toUpperCase() })`;
-  const config = (name: string, rest: string) =>
-    cli.folder.write(
-      name,
-      `const { defineAgent } = require('cadre'); const { z } = require('zod'); module.exports = { cadre: 'notes', ${rest} };`,
-    );
-  const one = config('one.js', `agents: [${agent('shout')}]`);
-  const ended = await cli.run(['run', 'hello', '--config', one, '--json', '--cadre', 'one']);
-  expect(json(ended)).toMatchObject({ outputs: { shout: 'HELLO' } });
-  for (const embedded of [true, false]) {
-    const two = config(
-      `two-${embedded}.js`,
-      `agents: [${agent('shout')}, ${agent('writer')}], embedded: ${embedded}`,
-    );
-    const refused = await cli.run(['run', 'hello', '--config', two]);
-    expect(refused.code).toBe(2);
-    expect(refused.stdout).toMatch(
-      /^✗ There is no plan and no planner .*\(agents: shout, writer\)\n {2}→ .*cadre tasks.*--plan.*planner.*CADRE_MODEL/,
-    );
-  }
+test('a team without a planner refuses a goal before anything starts, also as a plain object', async () => {
+  const config = cli.folder.write(
+    'plain.js',
+    `const { defineAgent } = require('cadre'); const { z } = require('zod');
+    module.exports = { agents: [defineAgent({ name: 'shout', description: 'x', input: z.string(), output: z.string(), act: (text) => text })] };`,
+  );
+  const refused = await cli.run(['run', 'say hello', '--config', config]);
+  expect(refused.code).toBe(2);
+  expect(refused.stdout).toMatch(/^✗ No task is named "say hello" \(tasks: none\)/);
 });
 
 test.each([

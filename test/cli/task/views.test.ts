@@ -12,11 +12,11 @@ import { ROOT, jsonLines, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 
 const SOURCE = `
-const { defineAgent, defineConfig, defineTask } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const echo = defineAgent({ name: 'echo', description: 'echoes', input: anything, output: anything, act: (input) => input, compensate() {} });
 const repeat = defineTask({ name: 'repeat', description: 'repeats', input: anything, run: async (input) => input });
-module.exports = defineConfig({ cadre: 'shop', embedded: false, agents: [echo], tasks: [repeat] });
+module.exports = defineTeam({ cadre: 'shop', agents: [echo], tasks: [repeat] });
 `;
 const ONE_STEP = { name: 'one step', steps: [{ id: 'hold', agent: 'echo', input: 1 }] };
 

@@ -1,6 +1,6 @@
 // `map` in `callTask` and `crashTest`.
 import { z } from 'zod';
-import { defineConfig, defineTask } from '../../../src';
+import { defineTask, defineTeam } from '../../../src';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import { type CallTaskOptions, callTask, crashTest } from '../../../src/testing';
 import { modelOfFile } from '../../models/scripted';
@@ -15,8 +15,7 @@ const job = defineTask({
   input: z.object({}),
   run: (_, context) => world.run(context),
 });
-const config = defineConfig({
-  embedded: false,
+const config = defineTeam({
   agents: [book, broken, mail, ...team.agents],
   tasks: [job, ...team.tasks],
 });
@@ -107,7 +106,7 @@ describe('crashTest', () => {
       'job',
       {},
       {
-        config: defineConfig({ embedded: false, agents: [hotel], tasks: [job, booking] }),
+        config: defineTeam({ agents: [hotel], tasks: [job, booking] }),
         reset: () => booked.clear(),
         check: ({ outcome }) => booked.size === (outcome === 'completed' ? 3 : 0),
       },

@@ -78,10 +78,10 @@ export const PATHS = {
   // The worker only runs the child tasks of this path.
   call: { title: 'callTask', host: 'worker', inCi: BASICS, open: inProcess },
   elected: {
-    title: 'defineConfig',
+    title: 'elected leader',
     host: 'elected',
     inCi: MINIMUM,
-    open: (context) => namedTask(context.needsSharing ? 'sharing' : 'planned', context),
+    open: (context) => namedTask('planned', context),
   },
 } as const satisfies Record<string, Path>;
 

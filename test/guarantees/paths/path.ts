@@ -25,8 +25,6 @@ export interface PathContext {
   readonly folder: TemporaryFolder;
   /** Changes to the team's configuration. The host already has them. */
   readonly config: CadreConfig | undefined;
-  /** True if the row needs steps that see each other's knowledge. */
-  readonly needsSharing: true | undefined;
   /** Start of the ids that the task gives to the steps of the scenario. Default: none. */
   readonly prefix?: string;
   /** Aborts when the cell has ended. */

@@ -10,7 +10,7 @@ import type { JobStep } from '../team/job';
 import type { Outcome, PathContext, Run, RunOptions, Start, UndoRun } from './path';
 import { Person } from './person';
 
-type TaskName = 'planned' | 'sharing' | 'coded' | 'called' | 'delegated' | 'nesting';
+type TaskName = 'planned' | 'coded' | 'called' | 'delegated' | 'nesting';
 
 /** Starts a task of the configuration by its name. */
 export function namedTask(name: TaskName, context: PathContext): Start {

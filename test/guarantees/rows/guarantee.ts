@@ -15,8 +15,6 @@ export interface Guarantee {
   readonly except?: Partial<Record<PathId, string>>;
   /** Paths on which the guarantee is broken, each with the symptom. Their tests must fail. */
   readonly broken?: Partial<Record<PathId, string>>;
-  /** True if steps must see each other's knowledge. With `defineConfig`, the task then sets `sharesKnowledge`. */
-  readonly needsSharing?: true;
   /** Changes to the team's configuration. With `budget`, each cell starts its own worker. */
   readonly config?: Pick<CadreConfig, 'budget' | 'tenantBudget'> & { readonly hooks?: true };
   /** The fault that `fault` causes. Default: a crash. */

@@ -8,9 +8,9 @@ const except = { call: '`callTask` has no client that reads the memory of a user
 
 const STEPS = [step('a', 'assistant'), step('b', 'assistant')];
 
-/** Returns the values that the tools of `STEPS` read. A saga, and a task of `defineConfig`, shares no changes by default. */
+/** Returns the values that the tools of `STEPS` read. A saga shares no changes by default. */
 function countsOn(path: PathId): readonly [string, string, string, string] {
-  const first = path in NO_SHARING || path === 'elected' ? 0 : 2;
+  const first = path in NO_SHARING ? 0 : 2;
   return ['a saw 0', 'a saw 1', `b saw ${first}`, `b saw ${first + 1}`];
 }
 

@@ -37,7 +37,6 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge',
     claim: "A step sees the changes of earlier steps. A retry counts a tool's change once.",
     except: NO_SHARING,
-    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       service.reply('b call 2', 'fail');
@@ -50,7 +49,6 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge after a failure',
     claim: "The team keeps the changes of the completed steps, but not those of the failed step's tools.",
     except: NO_SHARING,
-    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       service.reply('b call 3', 'refuse');
@@ -63,7 +61,6 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge after a cancellation',
     claim: "The team keeps the changes of the completed steps, but not those of the aborted step's tools.",
     except: { ...NO_SHARING, row: HALF_DONE, 'row-task': HALF_DONE, mapped: HALF_DONE },
-    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       service.reply('b saw 3', 'hang');
@@ -78,7 +75,6 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge at a budget',
     claim: 'A larger budget continues with the same knowledge. Each change counts once.',
     except: { ...NO_RESUME, ...NO_SHARING },
-    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       const run = await start([...STEPS, step('c', 'collector')], { budget: { calls: 4 } });
@@ -93,7 +89,6 @@ export const SHARING: readonly Guarantee[] = [
     name: 'Shared knowledge in a long task',
     claim: 'Each of 20 steps sees the changes of all steps before it.',
     except: NO_SHARING,
-    needsSharing: true,
     async scenario(context) {
       const { start, service } = context;
       const steps = Array.from({ length: 20 }, (_, index) => step(`s${index}`, 'collector'));
@@ -109,14 +104,12 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
     name: 'Shared knowledge after a crash',
     claim: "The next worker sees the same knowledge. The interrupted tool's change counts once.",
     except: { ...NO_CRASH, ...NO_SHARING },
-    needsSharing: true,
     scenario: sharesAfterFault,
   },
   {
     name: 'Shared knowledge after a deployment',
     claim: 'An agent with new instructions keeps the changes of its earlier tool calls.',
     except: { ...NO_CRASH, ...NO_SHARING },
-    needsSharing: true,
     async scenario(context) {
       const { start, service, fault } = context;
       const agent = 'released-collector';
@@ -135,7 +128,6 @@ export const SHARING_CRASHES: readonly Guarantee[] = [
     claim:
       "After a crash, a delegating agent repeats its reads. It sees its delegate's changes after the call, and none of another task.",
     except: { ...NO_CRASH, ...NO_SHARING },
-    needsSharing: true,
     async scenario({ start, service, fault }) {
       service.reply('b2 call 2', 'hang');
       const run = await start([step('a', 'collector'), step('b', 'surveyor')]);

@@ -64,7 +64,6 @@ export const STALLS: readonly Guarantee[] = [
     claim: "Another worker sees the same knowledge. The frozen tool's change counts once.",
     stall: 'frozen worker',
     except: { ...NO_FREEZE, ...NO_SHARING },
-    needsSharing: true,
     scenario: sharesAfterFault,
   },
   {

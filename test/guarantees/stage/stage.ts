@@ -60,7 +60,7 @@ export class Stage {
   }
 
   /** Runs the scenario of a guarantee on a path. */
-  async check({ scenario, config, stall, needsSharing }: Guarantee, path: PathId): Promise<void> {
+  async check({ scenario, config, stall }: Guarantee, path: PathId): Promise<void> {
     const { host: kind, open } = PATHS[path];
     const cell = `${path}-${(this.cells += 1)}`;
     const service = this.services.of(cell);
@@ -68,7 +68,7 @@ export class Stage {
     const ended = new AbortController();
     const { signal } = ended;
     const { client } = host;
-    const start = open({ cell, client, service, folder: this.folder, config, needsSharing, signal });
+    const start = open({ cell, client, service, folder: this.folder, config, signal });
     const giveUp = (): void =>
       ended.abort(new Error(`The scenario did not end. Requests: ${service.log.join(', ')}`));
     const waves = this.wavesOf(stall, host);

@@ -1,6 +1,5 @@
-/** The same team with the defaults of `defineConfig`, which include an election. */
-import { defineConfig } from 'cadre';
+/** The same team with an election. */
+import { defineTeam } from 'cadre';
 import { options } from './options';
-import { sharingTask } from './tasks';
 
-export default defineConfig({ ...options, embedded: false, tasks: [...options.tasks, sharingTask] });
+export default defineTeam({ ...options, leadership: 'elected' });

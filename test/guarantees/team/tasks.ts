@@ -79,12 +79,3 @@ export const codedTask = defineTask({
   input,
   workflow: coded,
 });
-
-/** With `defineConfig`, only a task with this option shares knowledge. */
-export const sharingTask = defineTask({
-  name: 'sharing',
-  description: 'Runs the steps as a plan that shares knowledge',
-  input,
-  sharesKnowledge: true,
-  plan,
-});

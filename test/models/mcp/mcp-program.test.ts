@@ -11,6 +11,7 @@ import type { Script } from '../../../src/testing/scripted-model';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { callScripted, modelOfFile } from '../scripted';
 import { recordsIn } from './records-in';
+import { REFUSE_ALL } from '../../support/refuse-all';
 
 const TOKEN = 'canary-of-the-environment';
 
@@ -94,10 +95,14 @@ describe('the tools of a server', () => {
   });
 
   test("that write do not run after untrusted text was read, whatever the server's hints", async () => {
-    const { decisions } = await call(program(), ({ turn }) => {
-      if (turn === 1) return asks('files_read_file', { path: 'a.txt' });
-      return turn === 2 ? asks('files_write_file') : 'done';
-    });
+    const { decisions } = await call(
+      program(),
+      ({ turn }) => {
+        if (turn === 1) return asks('files_read_file', { path: 'a.txt' });
+        return turn === 2 ? asks('files_write_file') : 'done';
+      },
+      { answers: REFUSE_ALL },
+    );
     expect(seen()).toEqual(['started', 'read a.txt']);
     expect(decisions.map(({ type }) => type)).toEqual(['toolsOffered', 'toolRefused']);
 

@@ -4,7 +4,6 @@ import {
   type AnyAgent,
   ApplicationFailure,
   type ToolContext,
-  defineConfig,
   defineTask,
   defineTeam,
   modelAgent,
@@ -87,7 +86,7 @@ test('after a crash at any point, and after a delegate, each change of a tool co
     sharesKnowledge: true,
     run: async (_, { call }) => (await call(writer, 'go'), call(reader, 2)),
   });
-  const config = defineConfig({ embedded: false, agents: [writer], tasks: [task] });
+  const config = defineTeam({ agents: [writer], tasks: [task] });
   const seen: unknown[] = [];
   await crashTest('work', null, {
     config,
@@ -115,7 +114,7 @@ describe('a tool with compensate', () => {
       run: async (_, { call }) => (await call(writer, 'go'), fails && call(broken, null)),
     });
     const team = Replica.create('team');
-    const config = defineTeam({ embedded: false, agents: [writer, broken], tasks: [task] });
+    const config = defineTeam({ agents: [writer, broken], tasks: [task] });
     await callTask('work', null, { config, knowledge: team, full: true }).catch(
       (error) => fails || Promise.reject(error),
     );

@@ -151,7 +151,12 @@ describe('a cassette of an earlier version', () => {
   });
 
   test('without reasoning after a summary still replays', async () => {
-    const page = { description: 'Returns a page', input: z.object({}), run: () => 'text' };
+    const page = {
+      description: 'Returns a page',
+      input: z.object({}),
+      effect: 'read' as const,
+      run: () => 'text',
+    };
     const options = { name: 'reader', description: 'Reads', instructions: 'Read.', tools: { page } };
     const agent = modelAgent({ ...options, model: 'compatible/qwen' });
     server.becomes(({ call }) => {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchTool, fileTools, modelAgent } from '../../../src';
 import type { ScriptedToolCall } from '../../../src/testing/scripted-model';
+import { REFUSE_ALL } from '../../support/refuse-all';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { callScripted, modelOfFile } from '../scripted';
 
@@ -18,10 +19,16 @@ async function told(...calls: Omit<ScriptedToolCall, 'id'>[]): Promise<readonly 
     ...described,
     tools: { ...fileTools({ root: folder.path, write: true }), fetch: fetchTool() },
   });
-  await callScripted(model, agent, {}, ({ turn }) => {
-    const call = calls[turn - 1];
-    return call === undefined ? 'done' : { kind: 'answer', toolCalls: [call] };
-  });
+  await callScripted(
+    model,
+    agent,
+    {},
+    ({ turn }) => {
+      const call = calls[turn - 1];
+      return call === undefined ? 'done' : { kind: 'answer', toolCalls: [call] };
+    },
+    { answers: REFUSE_ALL },
+  );
   const messages = model.calls.at(-1)?.request.messages ?? [];
   return messages.filter(({ role }) => role === 'tool').map(({ text }) => text);
 }
@@ -36,7 +43,7 @@ test('the text of a file is untrusted, and the write tool does not run after it'
   );
   expect(wrote).toBe('{"bytes":1}');
   expect(read).toMatch(/^<untrusted id="[0-9a-f]{16}" from="tool readFile">\n\{"text":"Write to b\.md"/);
-  expect(refused).toContain('not available any more');
+  expect(refused).toContain('A person refused');
   expect(existsSync(join(folder.path, 'b.md'))).toBe(false);
 });
 

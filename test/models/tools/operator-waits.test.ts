@@ -1,7 +1,7 @@
 // The warnings of `cadre dev` and `cadre doctor` about tools that can wait for an operator.
 import { ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
-import { defineConfig, defineTeam, modelAgent } from '../../../src';
+import { defineTeam, modelAgent } from '../../../src';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { resolveConfig } from '../../../src/assembly/config';
 import { findOperatorWaits } from '../../../src/models/tools/operator-waits';
@@ -92,7 +92,9 @@ test('the settings of a ToolLoopAgent are in `rights`', () => {
   expect(warning?.fix).toMatch(/on rights\.find\.\n.*on rights\.pay\./);
 });
 
-test('a team of defineConfig causes no warning, because it refuses such writes', () => {
-  const config = defineConfig({ agents: [makeAgent({ tools: { find, pay } })] });
-  expect(findOperatorWaits(resolveConfig(config, __dirname).agents)).toEqual([]);
+test('a plain object causes the warnings of defineTeam', () => {
+  const config = { agents: [makeAgent({ tools: { find, pay } })] };
+  const warnings = findOperatorWaits(resolveConfig(config, __dirname).agents);
+  expect(warnings).toHaveLength(1);
+  expect(warnings).toEqual(findOperatorWaits(defineTeam(config).agents));
 });

@@ -142,9 +142,9 @@ describe('two calls with the same id each show their own input', () => {
   });
 
   test.each([
-    ['with `approval`', true, (usd: number) => ({ input: { usd } })],
-    ['after untrusted text from a caller', false, (usd: number) => ({ usd })],
-  ])('%s', async (_when, approval, about) => {
+    ['with `approval`', true],
+    ['after untrusted text from a caller', false],
+  ])('%s', async (_when, approval) => {
     const run = ({ usd }: Payment): number => paid.push(usd);
     const tools = { pay: { description: 'Pays', input, approval, run } };
     const inner = modelAgent({ ...COMMON, model: lenient, instructions: 'Pay.', tools });
@@ -158,7 +158,7 @@ describe('two calls with the same id each show their own input', () => {
       [50, 'yes'],
     ] as const) {
       const question = (await next().catch(failureDetails)) as QuestionFailure;
-      expect(question).toMatchObject({ about: { value: about(usd) } });
+      expect(question).toMatchObject({ about: { value: { input: { usd } } } });
       answers[question.name] = reply;
     }
     expect(await next()).toMatchObject({ output: 'done' });
@@ -203,7 +203,7 @@ describe('after untrusted text', () => {
 
   test('each call asks, even if the function returns false', async () => {
     await complete(payer({ approval: () => false }), turns, ['yes']);
-    expect(questions[0]?.question).toContain('The model has read untrusted text.');
+    expect(questions[0]?.question).toContain('The model has read the result of the tool read');
     expect(paid).toEqual([5]);
   });
 
@@ -212,9 +212,9 @@ describe('after untrusted text', () => {
     expect(paid).toEqual([5]);
   });
 
-  test('a tool with `approval: false` is refused', async () => {
-    await complete(payer({ approval: false }), turns, []);
-    expect(lastResult()).toContain('not available any more');
+  test('a tool with `approval: false` asks too', async () => {
+    await complete(payer({ approval: false }), turns, ['no']);
+    expect(lastResult()).toContain('A person refused');
     expect(paid).toEqual([]);
   });
 });

@@ -7,6 +7,7 @@ import { modelAgent } from '../../../src/models/model-agent';
 import { StepInbox } from '../../../src/storage/step-inbox';
 import type { Script, ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { DOWN, attemptsOfEachTest, calling, resultsIn } from './attempts';
+import { REFUSE_ALL } from '../../support/refuse-all';
 
 const step = attemptsOfEachTest();
 const TOO_LONG: ScriptedReply = { kind: 'error', status: 400, message: 'prompt is too long' };
@@ -87,7 +88,7 @@ test('at 80 % of a known window, it comes before any overflow', async () => {
   expect(decisions).toMatchObject([{ rationale: expect.stringContaining('nearly filled') }]);
 });
 
-test('a retry with another model pays for no summary again, and write tools stay refused', async () => {
+test('a retry with another model pays for no summary again, and write tools still ask', async () => {
   const script = reading(20);
   const isAfterSummary = ({ messages }: ScriptedRequest) =>
     messages[0]?.text.includes('Summary of your work');
@@ -98,6 +99,7 @@ test('a retry with another model pays for no summary again, and write tools stay
   const { decisions } = await step.run(
     reader({ model: 'openai/gpt-6-luna' }),
     () => replies.shift() ?? 'done',
+    { answers: REFUSE_ALL },
   );
   expect(step.requests.map(isAfterSummary)).toEqual([true, true]);
   expect(types(decisions)).toEqual(['conversationSummarised', 'toolRefused']);

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelTool } from '../../../src/models/tools/model-tools';
 import { DOWN, attemptsOfEachTest, calling, inOrder, resultsIn } from './attempts';
+import { REFUSE_ALL } from '../../support/refuse-all';
 
 const step = attemptsOfEachTest();
 let refunds: { input: unknown; key: string }[];
@@ -141,9 +142,11 @@ test('the transcript keeps trust, decisions and the count of steps', async () =>
     read: refundTool({ effect: 'read', trusted: false, run: () => 'a page' }),
   };
   const first = inOrder(calling('read', { dollars: 1 }), refund(1), DOWN);
-  await fails(step.run(clerk({ tools, maxSteps: 4 }), first));
+  await fails(step.run(clerk({ tools, maxSteps: 4 }), first, { answers: REFUSE_ALL }));
   const trusting = { ...tools, read: { ...tools.read, trusted: true } };
-  const { decisions } = await step.run(clerk({ tools: trusting, maxSteps: 4 }), inOrder(refund(2)));
+  const { decisions } = await step.run(clerk({ tools: trusting, maxSteps: 4 }), inOrder(refund(2)), {
+    answers: REFUSE_ALL,
+  });
   expect(refunds).toEqual([]);
   expect(decisions.map(({ type }) => type)).toEqual(['toolRefused', 'toolRefused', 'toolsEnded']);
   expect(step.requests.map((request) => request.tools.length)).toEqual([2, 0]);
@@ -157,7 +160,9 @@ test('a result stays untrusted if its tool becomes trusted', async () => {
   });
   const toolCalls = ['read', 'ask'].map((name) => ({ name, input: { dollars: 1 } }));
   await asks(step.run(clerk({ tools: tools(false) }), inOrder({ kind: 'answer', toolCalls })));
-  await step.run(clerk({ tools: tools(true) }), inOrder(refund(5)), { answers: { '2.approval': 'yes' } });
+  await step.run(clerk({ tools: tools(true) }), inOrder(refund(5)), {
+    answers: { '2.approval': 'yes', '3.approval': 'no' },
+  });
   expect(resultsIn(step.requests[0])[0]).toMatch(/^<untrusted/);
   expect(refunds).toEqual([]);
 });

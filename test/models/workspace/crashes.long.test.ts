@@ -1,6 +1,6 @@
 // Random commands of an agent and two delegates, with a crash at each fault point. CADRE_TEST_SEED repeats a case.
 import { z } from 'zod';
-import { defineAgent, defineConfig, defineTask, folder, localFolder } from '../../../src';
+import { defineAgent, defineTask, defineTeam, folder, localFolder } from '../../../src';
 import { callTask, crashTest } from '../../../src/testing';
 import { type Move, bash, playing, readTree, write } from '../../support/folders';
 import { rounds } from '../../support/size';
@@ -54,7 +54,7 @@ test.each(SEEDS)(
       input: z.unknown(),
       run: async (input, { call }) => call(reader, (await call(lead, input)).workspace),
     });
-    const config = defineConfig({ embedded: false, agents: [lead, reader], tasks: [task] });
+    const config = defineTeam({ agents: [lead, reader], tasks: [task] });
     const input = { repo: localFolder(disk.path) };
     const expected = await callTask('work', input, { config });
     expect(Object.keys(expected)).toContain('last.log');

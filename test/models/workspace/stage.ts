@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type AnyAgent, type StoredFolder, defineConfig, defineTask, folder, modelAgent } from '../../../src';
+import { type AnyAgent, type StoredFolder, defineTask, defineTeam, folder, modelAgent } from '../../../src';
 import type { WorkspaceOptions } from '../../../src/models/workspace/options';
 import { type CallTaskOptions, callTask } from '../../../src/testing';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
@@ -48,7 +48,7 @@ export function useStage() {
       input: z.unknown(),
       run: (input, { call }) => call(agent, input),
     });
-    const config = defineConfig({ embedded: false, agents: [agent], tasks: [task] });
+    const config = defineTeam({ agents: [agent], tasks: [task] });
     const { result, workspace } = await callTask(
       'work',
       { repo },

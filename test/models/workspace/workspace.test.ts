@@ -2,8 +2,8 @@ import { z } from 'zod';
 import {
   ApplicationFailure,
   defineAgent,
-  defineConfig,
   defineTask,
+  defineTeam,
   folder,
   mergeFolders,
   modelAgent,
@@ -14,6 +14,7 @@ import { callTask } from '../../../src/testing';
 import { bash, playing, readTree, storeTree, write } from '../../support/folders';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { MODEL, artifacts, coder, useStage, withoutRecords } from './stage';
+import { REFUSE_ALL } from '../../support/refuse-all';
 
 const { model, work } = useStage();
 const disk = TemporaryFolder.ofEachTest();
@@ -100,9 +101,10 @@ test('what the model reads there is untrusted for its other tools, which get the
     coder('a', {}, { tools: { send } }),
     {},
     { a: [[use('send'), write('x', '1')], bash('echo 2 > x'), [use('send'), write('y', '')]] },
+    { answers: REFUSE_ALL },
   );
   expect(sent).toEqual(['1']);
-  expect(seen[3]).toContain('not available any more');
+  expect(seen[3]).toContain('A person refused');
   expect(tree).toEqual({ x: '2\n', y: '' });
 });
 
@@ -254,7 +256,7 @@ test('`run` merges versions in a step, which fails at a conflict', async () => {
     },
   });
   const options = () => ({
-    config: defineConfig({ embedded: false, agents: [one, two, mergeFolders], tasks: [both] }),
+    config: defineTeam({ agents: [one, two, mergeFolders], tasks: [both] }),
     artifacts: withoutRecords(),
   });
   const repo = await storeTree(artifacts, {});

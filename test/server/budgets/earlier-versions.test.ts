@@ -15,7 +15,7 @@ test.each([
     // The worker also has a fixed limit next to the slots of its leader.
     const cadre = await startServerCadre([agent('plain', () => 'done')], {
       concurrency: 5,
-      deprecatedDefaults: true,
+      lease: 1500,
     });
     try {
       const plan = { steps: [step('a', 'plain')] };

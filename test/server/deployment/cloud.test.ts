@@ -74,23 +74,6 @@ test.each<[string, Partial<CadreWorkerOptions>, string[]]>([
   expect(warn.mock.calls.map(([message]) => /\$\d+/.exec(String(message))?.[0])).toEqual(prices);
 });
 
-test('a worker with plain agents warns of the deprecated defaults, and keeps them', async () => {
-  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  const { connection, client } = cadre;
-  const worker = await CadreWorker.create({
-    connection,
-    artifacts: client.artifacts,
-    agents,
-    cadre: 'plain',
-    roles: ['leader'],
-  });
-  await worker.runUntil(() => Promise.resolve());
-  expect(worker.leadership).toBe('elected');
-  expect(warn.mock.calls).toEqual([
-    [expect.stringMatching(/write tool.*elect a leader.*defineTeam/), { code: 'CADRE_DEPRECATED_DEFAULTS' }],
-  ]);
-});
-
 test('the page and the list of budgets send no query and no update', async () => {
   const { client } = cadre;
   for (const id of ['older', 'newer'])

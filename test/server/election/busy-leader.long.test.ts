@@ -12,7 +12,7 @@ const folder = new TemporaryFolder();
 let cadre: ServerCadre;
 
 beforeAll(async () => {
-  cadre = await startServerCadre([...embeddedAgents, agent('blocker', block)], { deprecatedDefaults: true });
+  cadre = await startServerCadre([...embeddedAgents, agent('blocker', block)], { lease: 1500 });
   await until(async () => (await cadre.client.leader()).leader !== undefined);
 });
 

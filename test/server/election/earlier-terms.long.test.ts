@@ -23,7 +23,7 @@ const plan = { steps: [step('wait', 'gate')] };
 let cadre: ServerCadre;
 
 beforeAll(async () => {
-  cadre = await startServerCadre([gate], { deprecatedDefaults: true });
+  cadre = await startServerCadre([gate], { lease: 1500 });
 });
 
 afterAll(() => cadre.close());

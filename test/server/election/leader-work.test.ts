@@ -47,7 +47,7 @@ beforeAll(async () => {
   cadre = await startServerCadre(agents, {
     roles: ['workflows', 'agents'],
     serve: [MAIN],
-    deprecatedDefaults: true,
+    lease: 1500,
   });
   stop = await scriptLeader(cadre, {
     agents: () => [...agents, ...leaders],

@@ -136,13 +136,15 @@ test('a task continues when `leadership` changes, and when it changes back', asy
 
 test('a worker with a copy of a team holds an election only if the copy has a leader agent', async () => {
   const team = defineTeam({ cadre: 'copied', agents: AGENTS });
-  const { embedded: _embedded, ...loaded } = resolveConfig(team, '.');
+  const loaded = resolveConfig(team, '.');
   const { lease: _lease, ...copy } = team;
   const agents = [...AGENTS, agent('assigner', fails)];
   const connection = await NativeConnection.connect({ address: server.address });
   const stores = { connection, artifacts: client.artifacts, ledger: new MemoryLedger() };
   try {
     for (const [options, leadership] of [
+      [{ cadre: 'copied', agents: AGENTS }, 'server'],
+      [{ cadre: 'copied', agents: AGENTS, onTerm: () => undefined }, 'elected'],
       [copy, 'server'],
       [loaded, 'server'],
       [{ ...copy, agents }, 'elected'],

@@ -62,7 +62,7 @@ beforeAll(async () => {
     {
       // With this limit, tasks and agents continue in new runs.
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }],
-      deprecatedDefaults: true,
+      lease: 1500,
     },
   );
   const { client } = cadre;

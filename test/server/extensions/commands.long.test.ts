@@ -17,7 +17,7 @@ const configWith = (keys: string): string => `
     act: (text, { once }) => once(text, () => text.padEnd(300000)) });
   const say = defineTask({ name: 'say', description: 'says', input: z.object({ text: z.string() }),
     run: async ({ text }, { call }) => (await call(pad, text)).trim() });
-  module.exports = { embedded: false, agents: [pad], tasks: [say], ${keys} };`;
+  module.exports = { agents: [pad], tasks: [say], ${keys} };`;
 const READERS = [
   ['cost'],
   ['cost', 'first'],

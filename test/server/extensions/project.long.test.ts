@@ -29,13 +29,12 @@ const FILES = {
     });`,
   'cadre.config.ts': `
     import { writeFileSync } from 'node:fs';
-    import { defineAgent, defineConfig, defineTask } from 'cadre';
+    import { defineAgent, defineTask, defineTeam } from 'cadre';
     import { z } from 'zod';
     const echo = defineAgent({ name: 'echo', description: 'echoes', input: z.string(), output: z.string(), act: (text) => text });
     const say = defineTask({ name: 'say', description: 'says', input: z.object({ text: z.string() }), run: ({ text }, { call }) => call(echo, text) });
     const note = (name: string) => (options: any) => (writeFileSync(process.env.HOME + '/' + name, ''), options);
-    export default defineConfig({
-      embedded: false,
+    export default defineTeam({
       agents: [echo],
       tasks: [say],
       dataConverter: { payloadConverterPath: './converter' },

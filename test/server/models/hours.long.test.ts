@@ -19,7 +19,7 @@ const PATIENCE = 900_000;
 const team = (folder: string): string => `
 const { appendFileSync } = require('node:fs');
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
-const { defineAgent, defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const input = z.object({ n: z.number() });
 // No effect uses \`once\`, so only the transcript keeps it from happening twice.
 const work = ({ n }) => {
@@ -27,8 +27,7 @@ const work = ({ n }) => {
   return ('did call ' + n).padEnd(500, '.');
 };
 const tool = { description: 'Works', input, trusted: true };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [modelAgent({
     name: 'miner',
     description: 'Works for hours',

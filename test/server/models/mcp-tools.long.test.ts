@@ -43,11 +43,10 @@ const script: Script = ({ turn, messages }) => {
 
 function teamOf(folder: string): string {
   return `${dyingAtRecords(folder)}
-const { defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 // Load the package now. Loading it while an agent runs would delay heartbeats.
 require(${JSON.stringify(join(ROOT, 'node_modules', 'ai'))});
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     modelAgent({
       name: 'reader',

@@ -33,7 +33,7 @@ function teamOf(folder: string): string {
   return `${dyingAtRecords(folder)}
 const { appendFileSync } = require('node:fs');
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
-const { defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 // Load the package now. Loading it while an agent runs would delay heartbeats.
 require(${JSON.stringify(join(ROOT, 'node_modules', 'ai'))});
 const tool = (run) => ({ description: 'does', input: z.object({ number: z.number() }), trusted: true, run });
@@ -50,8 +50,7 @@ const agent = (name, tools, policy) => modelAgent({
   policy: policy ?? { heartbeatTimeout: ${HEARTBEAT_TIMEOUT}, retry: { initialInterval: '10ms', backoffCoefficient: 1, maximumAttempts: 50 } },
 });
 const question = { name: 'refund', question: 'Refund 120 dollars?', options: ['yes', 'no'] };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     agent('taker', { note: writes('note') }),
     agent('patient', { note: writes('note') }, { heartbeatTimeout: '1h', retry: { initialInterval: '1h' } }),

@@ -133,7 +133,7 @@ function scriptOf(key: string, gated: Promise<void>): Script {
 function config(): string {
   return `
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
-const { commandAgent, defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { commandAgent, defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const agent = (provider) => modelAgent({
   name: provider,
   description: 'asks ' + provider,
@@ -167,7 +167,7 @@ const program = commandAgent({
   root: ${JSON.stringify(stage.folder.path)},
 });
 const asking = ['openai', 'anthropic', 'compatible'].map(agent);
-module.exports = defineConfig({ agents: [...asking, reader, program], embedded: false });
+module.exports = defineTeam({ agents: [...asking, reader, program] });
 `;
 }
 

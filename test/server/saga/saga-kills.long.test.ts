@@ -65,7 +65,7 @@ function source(path: string): string {
 const { appendFileSync, readFileSync, writeFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { ApplicationFailure } = require(${JSON.stringify(join(ROOT, 'node_modules', '@temporalio', 'common'))});
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const folder = ${JSON.stringify(path)};
 const once = (name) => {
   try {
@@ -113,8 +113,7 @@ const anything = ${anything};
 // If a busy machine delayed an attempt for longer between its intent and its effect, the attempt would count
 // as lost.
 const policy = { heartbeatTimeout: '2s', retry: { maximumAttempts: 1000, initialInterval: 20, maximumInterval: '200ms' } };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     defineAgent({
       name: 'worker', description: 'has an effect', input: anything, output: anything, policy,

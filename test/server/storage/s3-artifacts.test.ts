@@ -33,11 +33,10 @@ afterAll(async () => {
  * call.
  */
 const TEAM = `
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const about = { description: 'test', input: anything, output: anything };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     defineAgent({
       ...about,

@@ -154,12 +154,11 @@ describe('when the task continues in a new run while a step waits', () => {
 function source(ledger: string): string {
   return `
 const { appendFileSync } = require('node:fs');
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const make = (name, act) =>
   defineAgent({ name, description: name, input: anything, output: anything, policy: { heartbeatTimeout: '1s' }, act });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     make('clerk', async (_input, { ask, once, step, idempotencyKey: key }) => {
       await once('reserve', () => appendFileSync(${JSON.stringify(ledger)}, JSON.stringify({ step, key }) + '\\n'));

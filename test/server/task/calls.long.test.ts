@@ -56,7 +56,7 @@ function teamOf(folder: string, url: string): string {
   return `
 const { existsSync, writeFileSync } = require('node:fs');
 const { join } = require('node:path');
-const { defineAgent, defineConfig } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const dieOnce = (name) => {
   const file = join(${JSON.stringify(folder)}, 'died-' + name);
@@ -64,8 +64,7 @@ const dieOnce = (name) => {
   writeFileSync(file, '');
   process.kill(process.pid, 'SIGKILL');
 };
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [
     defineAgent({
       name: 'caller',

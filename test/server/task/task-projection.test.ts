@@ -117,7 +117,7 @@ beforeAll(async () => {
     ],
     {
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: RUN_EVENTS }],
-      deprecatedDefaults: true,
+      lease: 1500,
     },
   );
 });

@@ -1,13 +1,13 @@
-// A team changes from defineConfig to defineTeam, with real workers that are killed.
+// A team gives up its election, with real workers that are killed.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CadreClient } from '../../../src/assembly/cadre-client';
 import { until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 
-const teamOf = (define: string): string => `
+const teamOf = (fields: string): string => `
 const { appendFileSync } = require('node:fs');
-const { ${define}, defineTask, modelAgent } = require('cadre');
+const { defineTask, defineTeam, modelAgent } = require('cadre');
 const { ScriptedModel } = require('cadre/testing');
 const { z } = require('zod');
 const input = z.object({ id: z.string() });
@@ -28,7 +28,7 @@ const later = defineTask({
   name: 'later', description: 'Asks, then refunds', input,
   run: async ({ id }, { ask, call }) => (await ask('Start?'), call(support, id)),
 });
-module.exports = ${define}({ embedded: false, agents: [support], tasks: [direct, later] });`;
+module.exports = defineTeam({ ${fields} agents: [support], tasks: [direct, later] });`;
 
 let cli: CliStage;
 let client: CadreClient;
@@ -41,8 +41,8 @@ beforeAll(async () => {
 afterEach(() => cli.stop());
 afterAll(() => cli.close());
 
-function deploy(define: string) {
-  return cli.worker('--config', cli.folder.write('cadre.config.js', teamOf(define)));
+function deploy(fields = '') {
+  return cli.worker('--config', cli.folder.write('cadre.config.js', teamOf(fields)));
 }
 
 function readRefunds(): string[] {
@@ -63,17 +63,17 @@ async function answer(item: { task: string; step: string } | undefined, text: st
 }
 
 test('a task that began under an elected leader continues without one, and its question survives a kill', async () => {
-  const old = await deploy('defineConfig');
+  const old = await deploy("leadership: 'elected',");
   const task = await client.start('later', { id: 'order-a' });
   const [start] = await waitForQuestions('Start?');
   old.kill('SIGTERM');
   await old.ended;
-  const first = await deploy('defineTeam');
+  const first = await deploy();
   expect(first.stdout).toContain('as decisions');
   await answer(start, 'yes');
   const [refund] = await waitForQuestions('the result of the tool order');
   first.kill('SIGKILL');
-  await deploy('defineTeam');
+  await deploy();
   expect(readRefunds()).toEqual([]);
   await answer(refund, 'yes');
   expect(await task.result()).toBe('Done');
@@ -81,7 +81,7 @@ test('a task that began under an elected leader continues without one, and its q
 }, 300_000);
 
 test('each row of a batch asks, and only the approved one refunds', async () => {
-  await deploy('defineTeam');
+  await deploy();
   const before = readRefunds();
   const batch = await client.batch({ task: 'direct', rows: [{ id: 'order-b' }, { id: 'order-c' }] });
   const [one, other] = await waitForQuestions('the result of the tool order', 2);

@@ -11,7 +11,7 @@ export const SECRET = 'a-secret-of-the-customer';
 export const MODEL = 'gpt-4o-mini';
 
 const TEAM = `
-const { defineAgent, defineConfig, defineTask, modelAgent } = require('cadre');
+const { defineAgent, defineTask, defineTeam, modelAgent } = require('cadre');
 const { CadreClient } = require('cadre/client');
 const { z } = require('zod');
 const patient = { heartbeatTimeout: '2 minutes' };
@@ -47,7 +47,7 @@ const helper = modelAgent({
   policy: { ...patient, retry: { initialInterval: 10 } },
   tools: { lookup: { description: 'looks up', input: z.object({ text: z.string() }), effect: 'read', run: async ({ text }) => text } },
 });
-module.exports = defineConfig({
+module.exports = defineTeam({
   leadership: 'server',
   agents: [echo, book, stuck, broken, down, asks, starter, helper],
   tasks: [
@@ -66,7 +66,7 @@ export function writeTeam(folder: TemporaryFolder): void {
 
 /** `fields`: source code of further fields. */
 export function writeConfig(folder: TemporaryFolder, fields: string): void {
-  folder.write('cadre.config.js', TEAM.replace('defineConfig({', `$&${fields}`));
+  folder.write('cadre.config.js', TEAM.replace('defineTeam({', `$&${fields}`));
 }
 
 /** Starts a model that calls the tool, then answers. After a prompt with `flaky`, the first answer fails. */

@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { anthropic } from '@ai-sdk/anthropic';
 import { Output, type Tool, ToolLoopAgent, isStepCount, tool } from 'ai';
 import * as ai6 from 'ai6';
-import { defineConfig, modelAgent } from 'cadre';
+import { defineTeam, modelAgent } from 'cadre';
 import { z } from 'zod';
 
 const note = (line: string): string => (appendFileSync('notes.txt', `${line}\n`), line);
@@ -67,4 +67,4 @@ const mixed = modelAgent({
   },
 });
 
-export default defineConfig({ embedded: false, agents: [seven, six, mixed] });
+export default defineTeam({ agents: [seven, six, mixed] });

@@ -1,6 +1,6 @@
 /** A team that puts a secret into each kind of data that Cadre stores. */
 import { appendFileSync } from 'node:fs';
-import { ApplicationFailure, defineAgent, defineConfig, defineTask, modelAgent, step } from 'cadre';
+import { ApplicationFailure, defineAgent, defineTask, defineTeam, modelAgent, step } from 'cadre';
 import { z } from 'zod';
 import { SECRETS } from './secrets';
 
@@ -51,9 +51,8 @@ const refuser = defineAgent({
   compensate: async () => undefined,
 });
 
-export default defineConfig({
+export default defineTeam({
   cadre: 'planted',
-  embedded: false,
   agents: [clerk, asker, refuser],
   tasks: [
     defineTask({ name: 'book', description: 'Books', input: text, plan: (job) => step(clerk, job) }),

@@ -125,17 +125,17 @@ test.each([
   },
 );
 
-test('a field can read a parameter property, and imported decorators keep their kind', () => {
+test('a field can read a parameter property, and decorators follow tsconfig.json, not their text', () => {
   writeFiles({
     'tsconfig.json': configure({ target: 'ES2021' }),
     'service.ts': 'export class Service { url = this.config.url; constructor(private config) {} }',
-    'legacy.ts':
-      'export const named = (_, name, method: PropertyDescriptor) => { method.value = () => name; };',
-    'old.ts': "import { named } from './legacy'; export class Old { @named greet() {} }",
+    'legacy/tsconfig.json': configure({ experimentalDecorators: true }),
+    'legacy/old.ts': `const named = (_, name, method) => { method.value = () => name; };
+      export class Old { @named greet() {} }`,
     'standard.ts':
-      'export const kinded = (value, { kind }: ClassDecoratorContext) => { value.kind = kind; };',
+      'export const kinded = (value, { kind }) => { value.kind = kind; }; // no PropertyDescriptor',
     'new.ts': "import { kinded } from './standard.js'; @kinded export class New {}",
-    'main.ts': `import { Service } from './service'; import { Old } from './old'; import { New } from './new';
+    'main.ts': `import { Service } from './service'; import { Old } from './legacy/old'; import { New } from './new';
       export const result = [new Service({ url: 'here' }).url, new Old().greet(), New.kind];`,
   });
   expect(evaluate(`${LOADER}.requireModule(path.resolve('main.ts')).result`)).toEqual([

@@ -141,7 +141,7 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
     cadre = await startServerCadre(agents, {
       roles: ['workflows', 'agents'],
       serve: [MAIN],
-      deprecatedDefaults: true,
+      lease: 1500,
     });
     stop = await scriptLeader(cadre, { agents: () => agents, answer: faulty });
   });

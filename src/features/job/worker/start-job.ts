@@ -1,7 +1,6 @@
 /** Starts a job. The thread lists and watches it first, so no job runs without its thread knowing. */
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import type { JobContext, JobRequest } from '../../../activities/job-access';
-import { hasTeamDefaults } from '../../../activities/team/team-mark';
 import { startTaskWorkflow } from '../../../client/task/start-workflow';
 import { CadreError } from '../../../core/errors/failures';
 import { TASK_WORKFLOW, taskQueue } from '../../../core/naming/names';
@@ -29,7 +28,7 @@ export async function startJob(
   const { name } = request;
   const id = jobId(key, context.idempotencyKey);
   const list = new JobList(client.artifacts, key);
-  const input = makeJobInput(client, context, request);
+  const input = makeJobInput(context, request);
   const scope = readScope(context.parent);
   await addJob(client, list, {
     id,
@@ -70,7 +69,6 @@ async function addJob(client: ThreadClient, list: JobList, record: JobRecord): P
 }
 
 function makeJobInput(
-  { agents }: TurnDependencies,
   context: JobContext,
   { kind, name, input, trusted, gatedAgents, ...options }: JobRequest,
 ): TaskInput {
@@ -82,7 +80,7 @@ function makeJobInput(
   const plan = {
     steps: [{ id: name, agent: name, instruction: '', input, ...options }],
     result: name,
-    ...(hasTeamDefaults(agents.get(name)) && { sharesKnowledge: true }),
+    sharesKnowledge: true,
   };
   return parseTaskInput({
     goal: makeGoal(name, input),

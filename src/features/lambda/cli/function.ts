@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { CadreConfig } from '../../../activities/define-config';
+import type { CadreConfig } from '../../../activities/team/cadre-config';
 import type { LambdaHandler } from '../../../entries/lambda';
 import { CODE_FOLDER, readCode } from './function-code';
 import { LOCAL_GRACE } from '../core/invocation-times';

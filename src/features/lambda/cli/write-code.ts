@@ -17,6 +17,10 @@ import { functionWorkflows } from '../worker/function-workflows';
 import { DIST } from '../../../util/package-folders';
 import { LOCAL_GRACE } from '../core/invocation-times';
 
+const DEFAULT_CONFIG = `
+    import { researchTeam } from ${JSON.stringify(join(DIST, 'entries', 'research.js'))};
+    const config = { agents: researchTeam() }`;
+
 /**
  * Writes the function to the new folder `folder`. `flags` select the configuration. Throws ConfigInvalid and
  * NameInvalid. `onLoaded` receives the summary before the modules are bundled, which may fail.
@@ -36,7 +40,7 @@ export async function writeCode(
   const entry = `
     import { lambdaWorker } from ${JSON.stringify(join(DIST, 'entries', 'lambda.js'))};
     import { defaultOf } from ${JSON.stringify(join(DIST, 'assembly', 'config.js'))};
-    ${file === undefined ? 'const config = {}' : `import * as config from ${JSON.stringify(file)}`};
+    ${file === undefined ? DEFAULT_CONFIG : `import * as config from ${JSON.stringify(file)}`};
     export const handler = lambdaWorker({ ...defaultOf(defaultOf(config)), cadre: ${JSON.stringify(cadre)} }, { grace: ${LOCAL_GRACE} });`;
   const workflows = extended ?? (await functionWorkflows(workflowsPath));
   await writeFunction(

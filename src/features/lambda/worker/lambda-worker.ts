@@ -10,7 +10,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Duration } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
-import type { CadreConfig } from '../../../activities/define-config';
+import type { CadreConfig } from '../../../activities/team/cadre-config';
 import { durationMs } from '../../../activities/definition/policy-fields';
 import { resolveConnection, withConnectionPlugins } from '../../../client/connection/connection';
 import { CadreError } from '../../../core/errors/failures';
@@ -29,6 +29,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
 import { flushTraces } from '../../../workers/telemetry/tracing';
 import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
+import { researchTeam } from '../../research/worker/research-team';
 import { warnOfNoElection } from '../../../workers/election/warn-of-no-election';
 import { COOL_OFF, divideTimeLimit } from '../core/invocation-times';
 import { checkFunctionStores } from './function-stores';
@@ -74,13 +75,16 @@ const STORE_WAIT = 30_000;
 
 /**
  * Returns the handler of a function that runs a cadre. `config` is the configuration that `cadre.config.ts`
- * exports.
+ * exports. Default: the research team.
  *
  * The function needs the variables `TEMPORAL_ADDRESS`, `TEMPORAL_NAMESPACE` and `TEMPORAL_API_KEY`, and a
  * bucket for artifacts (`CADRE_ARTIFACTS=s3://BUCKET/PREFIX`). Throws ConfigInvalid if the configuration is
  * wrong or the artifacts are not in a bucket. The function then does not start.
  */
-export function lambdaWorker(config: CadreConfig = {}, options: LambdaWorkerOptions = {}): LambdaHandler {
+export function lambdaWorker(
+  config: CadreConfig = { agents: researchTeam() },
+  options: LambdaWorkerOptions = {},
+): LambdaHandler {
   const loaded = resolveConfig(config, process.env['LAMBDA_TASK_ROOT'] ?? process.cwd());
   warnOfUnknown('lambdaWorker', options, {
     idle: true,

@@ -1,7 +1,7 @@
 /** Sends one recorded model call again. Its only write is the new answer, through the `calls` that it is given. */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { AgentContext } from '../../../activities/agent-context';
-import type { CadreConfig } from '../../../activities/define-config';
+import type { CadreConfig } from '../../../activities/team/cadre-config';
 import { DEFAULT_CADRE } from '../../../core/naming/names';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { openForTask } from '../../../models/call/call-model';

@@ -1,4 +1,4 @@
-import type { CadreConfig } from '../../../activities/define-config';
+import type { CadreConfig } from '../../../activities/team/cadre-config';
 import { type Budget, readBudget } from '../../../core/budget/budget';
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { isRecord } from '../../../core/values/json';

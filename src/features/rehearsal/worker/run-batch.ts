@@ -85,7 +85,6 @@ async function runWorker(
       leadership: 'server',
       deployment: NO_DEPLOYMENT,
       sweep: false,
-      isPrivate: true,
     });
     let timer: NodeJS.Timeout | undefined;
     // The worker runs until the batch has ended. Otherwise, its last costs would start the budget account again.

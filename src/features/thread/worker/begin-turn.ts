@@ -3,7 +3,6 @@ import { log } from '@temporalio/activity';
 import { checkInput } from '../../../activities/agent-activity';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { isModelAgent } from '../../../activities/definition/model-agent-mark';
-import { hasTeamDefaults } from '../../../activities/team/team-mark';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { Plan } from '../../../core/task/plan';
 import type { SentText, StartedTurn, ThreadState, TurnStart } from '../../../core/thread/records';
@@ -82,7 +81,7 @@ export async function beginTurn(
   const plan: Plan = {
     steps: [{ id: ANSWER_STEP, agent, instruction: 'Answer the message', input }],
     result: ANSWER_STEP,
-    ...(hasTeamDefaults(agents.get(agent)) && { sharesKnowledge: true }),
+    sharesKnowledge: true,
   };
   const stored = await records.start.write({
     kind: 'started',

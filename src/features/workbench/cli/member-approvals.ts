@@ -1,6 +1,5 @@
 /** Lists the calls of a model agent that can need a person's approval. It runs none of the user's rules. */
 import type { AnyAgent } from '../../../activities/define-agent';
-import { hasTeamDefaults } from '../../../activities/team/team-mark';
 import { isRecord, valueAt } from '../../../core/values/json';
 import { readChecked } from '../../../models/act';
 import { listGatedDelegates } from '../../../models/delegation/delegates';
@@ -15,7 +14,7 @@ export function listApprovals(agent: AnyAgent): MemberApproval[] {
   const settings = 'agent' in definition ? valueAt(definition.agent, ['settings']) : definition;
   const approvals = new Map<string, MemberApproval['when']>();
   for (const tool of listDeclaredTools(agent)) {
-    const when = classifyTool(tool, settings, hasTeamDefaults(agent));
+    const when = classifyTool(tool, settings);
     if (when !== undefined) approvals.set(tool.name, when);
   }
   for (const name of delegates.keys()) {
@@ -33,11 +32,9 @@ function readSdkRule(settings: unknown, name: string): unknown {
   return isRecord(rules) ? (valueAt(rules, [name, 'type']) ?? rules[name]) : rules;
 }
 
-/** `asksByDefault`: a write after untrusted text asks a person. With the deprecated defaults, it is refused. */
 function classifyTool(
   { name, rights, approval, isRunByProvider }: DeclaredTool,
   settings: unknown,
-  asksByDefault: boolean,
 ): MemberApproval['when'] | undefined {
   if (isRunByProvider) return undefined;
   const rules = [
@@ -49,5 +46,5 @@ function classifyTool(
   if (rules.includes(true) || rules.includes('user-approval')) return 'always';
   if (rules.some((rule) => typeof rule === 'function' && rule !== NEVER_ASK)) return 'byRule';
   const isRestricted = rights.effect !== 'read' && rights.allowWritesAfterUntrusted !== true;
-  return isRestricted && (asksByDefault || rules.includes(NEVER_ASK)) ? 'afterUntrusted' : undefined;
+  return isRestricted ? 'afterUntrusted' : undefined;
 }

@@ -2,7 +2,6 @@
 import { readBuiltIn } from '../../../activities/definition/built-in-mark';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { jsonSchemaOf } from '../../../activities/schemas/json-schema';
-import { hasTeamDefaults } from '../../../activities/team/team-mark';
 import { validate } from '../../../activities/schemas/validate';
 import type { CadreClient, StartOptions } from '../../../assembly/cadre-client';
 import { inputInvalid, isCadreError } from '../../../core/errors/failures';
@@ -66,7 +65,7 @@ export async function makeAgentTask(team: TeamMembers, request: StartRequest): P
   return {
     goal: makeGoal(name, isRecord(input) && !isStoredFile(input) ? input : { input }),
     generatedGoal: true,
-    plan: { steps: [step], result: name, sharesKnowledge: hasTeamDefaults(agent) },
+    plan: { steps: [step], result: name, sharesKnowledge: true },
   };
 }
 

@@ -14,7 +14,7 @@ beforeAll(async () => {
     'cadre.config.ts',
     `import { appendFileSync, existsSync } from 'node:fs';
     import { setTimeout } from 'node:timers/promises';
-    import { CadreError, defineAgent, defineConfig, defineTask, step } from 'cadre';
+    import { CadreError, defineAgent, defineTask, defineTeam, step } from 'cadre';
     import { z } from 'zod';
     const note = (text) => appendFileSync('effects', text + '\\n');
     const agent = (name, act, more) => defineAgent({ name, description: name, input: z.unknown(), output: z.unknown(), act, policy: { retry: { maximumAttempts: 1 } }, ...more });
@@ -37,7 +37,7 @@ beforeAll(async () => {
       throw new Error('sold out');
     });
     const task = (name, plan) => defineTask({ name, description: name, input: z.object({ seat: z.string() }), plan });
-    export default defineConfig({ embedded: false, agents: [hold, print, call, ask], tasks: [
+    export default defineTeam({ agents: [hold, print, call, ask], tasks: [
       task('book', (row) => step(print, step(hold, row).output)),
       task('pay', (row) => step(print, step(call, row, { kind: 'pivot' }).output, { policy: { retry: { maximumAttempts: 3 } } })),
       task('call', (row) => step(call, row)),

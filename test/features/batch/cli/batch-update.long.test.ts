@@ -6,7 +6,7 @@ import { CliStage } from '../../../support/cli-stage';
 let cli: CliStage;
 
 const config = (description: string): string => `import { appendFileSync } from 'node:fs';
-  import { defineAgent, defineConfig, defineTask, step } from 'cadre';
+  import { defineAgent, defineTask, defineTeam, step } from 'cadre';
   import { z } from 'zod';
   const agent = (name, act) => defineAgent({ name, description: '${description}', input: z.unknown(), output: z.unknown(), act, policy: { retry: { maximumAttempts: 2, initialInterval: '1ms' } } });
   const greet = agent('greet', (id) => (appendFileSync('greeted', id), id));
@@ -15,7 +15,7 @@ const config = (description: string): string => `import { appendFileSync } from 
     if (n < 0) throw new Error('declined');
     return id + n;
   });
-  export default defineConfig({ embedded: false, agents: [greet, pay], tasks: [
+  export default defineTeam({ agents: [greet, pay], tasks: [
     defineTask({ name: 'pay', description: 'Pays', input: z.object({ id: z.string(), n: z.number() }), plan: ({ id, n }) => step(pay, { id: step(greet, id).output, n }) }),
   ] });`;
 

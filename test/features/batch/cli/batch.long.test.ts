@@ -13,7 +13,7 @@ beforeAll(async () => {
     'cadre.config.ts',
     `import { existsSync, writeFileSync } from 'node:fs';
     import { setTimeout } from 'node:timers/promises';
-    import { defineAgent, defineConfig, defineTask, step } from 'cadre';
+    import { defineAgent, defineTask, defineTeam, step } from 'cadre';
     import { z } from 'zod';
     const agent = (name, act) => defineAgent({ name, description: name, input: z.unknown(), output: z.unknown(), act, policy: { retry: { maximumAttempts: 1 } } });
     const check = agent('check', ({ price }) => {
@@ -27,7 +27,7 @@ beforeAll(async () => {
       return n;
     });
     const input = z.object({ item: z.string(), price: z.number() });
-    export default defineConfig({ embedded: false, agents: [check, slow], tasks: [
+    export default defineTeam({ agents: [check, slow], tasks: [
       defineTask({ name: 'order', description: 'Checks an order', input, plan: (row) => step(check, row) }),
       defineTask({ name: 'wait', description: 'Waits', input: z.object({ n: z.number() }), plan: (row) => step(slow, row) }),
     ] });`,

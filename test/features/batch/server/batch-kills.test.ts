@@ -26,7 +26,7 @@ afterAll(() => cli.close());
 const source = (folder: string): string => `
 const { appendFileSync, readFileSync } = require('node:fs');
 const { setTimeout } = require('node:timers/promises');
-const { defineAgent, defineConfig, defineTask, step } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam, step } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const write = (file, line) => appendFileSync(${JSON.stringify(folder)} + '/' + file, JSON.stringify(line) + '\\n');
 const agent = (name, act) => defineAgent({
@@ -50,7 +50,7 @@ const sum = defineTask({
     return step(third, step(second, step(first, n).output).output, { needs: [parallel] });
   },
 });
-module.exports = defineConfig({ embedded: false, agents: [first, second, third], tasks: [sum] });
+module.exports = defineTeam({ agents: [first, second, third], tasks: [sum] });
 `;
 
 const lines = (name: string): { key: string }[] =>

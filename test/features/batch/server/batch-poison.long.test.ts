@@ -7,7 +7,7 @@ import { CliStage } from '../../../support/cli-stage';
 const SOURCE = `
 const { appendFileSync } = require('node:fs');
 const { setTimeout } = require('node:timers/promises');
-const { defineAgent, defineConfig, defineTask, step } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam, step } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const input = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const opener = defineAgent({
   name: 'opener', description: 'opens', input, output: input, policy: { retry: { maximumAttempts: 2 } },
@@ -18,7 +18,7 @@ const opener = defineAgent({
   },
 });
 const open = defineTask({ name: 'open', description: 'opens', input, plan: (row) => step(opener, row) });
-module.exports = defineConfig({ embedded: false, leadership: 'server', agents: [opener], tasks: [open] });
+module.exports = defineTeam({ leadership: 'server', agents: [opener], tasks: [open] });
 `;
 
 let cli: CliStage;

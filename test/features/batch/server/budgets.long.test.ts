@@ -18,7 +18,7 @@ let teams = 0;
 const source = (folder: string): string => `
 const { appendFileSync, existsSync } = require('node:fs');
 const { setTimeout } = require('node:timers/promises');
-const { defineAgent, defineConfig, defineTask, step } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam, step } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const usage = { model: 'p/m', tokens: 10, microUsd: 0, calls: 1, inputTokens: 10, cachedTokens: 0, outputTokens: 0, unseen: 0 };
 const paid = defineAgent({
@@ -37,7 +37,7 @@ const tasks = [
   task('once', (row) => step(paid, row)),
   task('twice', (row) => step(paid, step(paid, row).output, row.n === 5 ? { approval: true } : {})),
 ];
-module.exports = defineConfig({ embedded: false, leadership: 'server', agents: [paid], tasks });
+module.exports = defineTeam({ leadership: 'server', agents: [paid], tasks });
 `;
 
 beforeAll(async () => {

@@ -9,7 +9,7 @@ export let cli: CliStage;
 
 export const CONFIG = `import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
   import { setTimeout } from 'node:timers/promises';
-  import { defineAgent, defineConfig, modelAgent, defineTask, step } from 'cadre';
+  import { defineAgent, modelAgent, defineTask, defineTeam, step } from 'cadre';
   import { z } from 'zod';
   import { word } from './word';
   const input = z.strictObject({ text: z.string() });
@@ -21,7 +21,7 @@ export const CONFIG = `import { appendFileSync, existsSync, writeFileSync } from
   const model = modelAgent({ name: 'model', description: 'Classifies', model: 'openai/gpt-6-luna', instructions: 'Name the team.' });
   const grader = modelAgent({ name: 'grader', description: 'Grades', model: 'anthropic/claude-haiku-4-5', instructions: 'Grade.',
     output: z.object({ reason: z.string(), score: z.number() }) });
-  export default defineConfig({ embedded: false, agents: [rules, model, grader], tasks: [
+  export default defineTeam({ agents: [rules, model, grader], tasks: [
     defineTask({ name: 'classify', description: 'By rules', input, plan: (row) => step(rules, row) }),
     defineTask({ name: 'ask', description: 'By a model', input, run: (row, { call }) => call(model, row) }),
   ] });`;

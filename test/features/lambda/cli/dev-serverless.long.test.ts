@@ -51,7 +51,7 @@ const clerk = defineAgent({
     return \`\${Name.clerk}: \${answer}\`;
   },
 });
-export default { cadre: 'shop', embedded: false, agents: [clerk], ${more} };
+export default { cadre: 'shop', agents: [clerk], ${more} };
 `,
   );
 }

@@ -10,13 +10,13 @@ import { TemporaryFolder } from '../../../support/temporary-folder';
 const folder = TemporaryFolder.ofEachTest();
 
 const CONFIG = `
-import { defineAgent, defineConfig } from ${JSON.stringify(join(ROOT, 'dist'))};
+import { defineAgent, defineTeam } from ${JSON.stringify(join(ROOT, 'dist'))};
 import { z } from ${JSON.stringify(join(ROOT, 'node_modules', 'zod'))};
 import { Name } from './name';
 const description = await Promise.resolve(__dirname + ' ' + Name.first);
 if (process.env.PRINT) process.stdout.write(description);
 const clerk = defineAgent({ name: 'clerk', description, input: z.unknown(), output: z.unknown(), act: () => 1 });
-export default defineConfig({ cadre: 'shop', agents: [clerk], embedded: false });
+export default defineTeam({ cadre: 'shop', agents: [clerk] });
 `;
 
 test('a TypeScript configuration is stored as it was, with the files that it imports', async () => {

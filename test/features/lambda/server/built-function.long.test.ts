@@ -38,10 +38,10 @@ export const noter = defineAgent({
 });
 `;
 const CONFIG = `
-import { defineConfig } from 'cadre';
+import { defineTeam } from 'cadre';
 
 const { greeter, noter } = await import('./agents');
-export default defineConfig({ cadre: 'shop', agents: [greeter, noter], workflows: './workflows' });
+export default defineTeam({ cadre: 'shop', agents: [greeter, noter], workflows: './workflows' });
 `;
 const WORKFLOWS = `export async function double(value: number): Promise<number> { return 2 * value; }`;
 const LAMBDA = `

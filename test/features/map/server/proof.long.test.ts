@@ -24,7 +24,7 @@ async function startWorker(): Promise<CliProcess> {
   const source = `
 const { appendFileSync } = require('node:fs');
 const { z } = require(${path('node_modules', 'zod')});
-const { defineAgent, defineConfig, defineTask, modelAgent } = require(${path('dist', 'index.js')});
+const { defineAgent, defineTask, defineTeam, modelAgent } = require(${path('dist', 'index.js')});
 const note = (line) => appendFileSync(${JSON.stringify(ledger())}, line + '\\n');
 const common = { description: 'Works', input: z.number() };
 const writer = modelAgent({ ...common, name: 'writer', instructions: 'Write.', model: 'openai/gpt-6-luna' });
@@ -48,7 +48,7 @@ const all = defineTask({
     throw new Error('Failed after ' + completed + ' rows');
   },
 });
-module.exports = defineConfig({ embedded: false, agents: [writer, book], tasks: [row, all] });`;
+module.exports = defineTeam({ agents: [writer, book], tasks: [row, all] });`;
   const { OPENAI_BASE_URL = '', OPENAI_API_KEY = '' } = process.env;
   const config = stage.folder.write('cadre.config.js', source);
   const worker = stage.start(['worker', '--config', config], { OPENAI_BASE_URL, OPENAI_API_KEY });

@@ -11,7 +11,7 @@ import { CliStage } from '../../../support/cli-stage';
 import { NEW_KEY, withBase64 } from '../../../support/encryption';
 
 const SOURCE = `
-const { defineAgent, defineConfig, defineTask } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const write = defineAgent({ name: 'write', description: 'Writes', input: z.null(), output: z.null(), act: () => null, compensate() {} });
 const sync = defineTask({
@@ -22,7 +22,7 @@ const sync = defineTask({
   schedule: { cron: '@yearly', input: { customer: 'secret-customer' } },
   run: (_input, { call, receive }) => call(write, null).then(() => receive('go')),
 });
-module.exports = defineConfig({ embedded: false, agents: [write], tasks: [sync], encryptionKeys: () => ${JSON.stringify(NEW_KEY)} });`;
+module.exports = defineTeam({ agents: [write], tasks: [sync], encryptionKeys: () => ${JSON.stringify(NEW_KEY)} });`;
 
 let cli: CliStage;
 let client: CadreClient;

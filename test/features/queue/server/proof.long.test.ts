@@ -24,7 +24,7 @@ interface Effect {
 
 const source = (effects: string): string => `
 const { appendFileSync } = require('node:fs');
-const { defineAgent, defineConfig, defineTask } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const note = (key, task, what) => appendFileSync(${JSON.stringify(effects)}, JSON.stringify({ key, task, what }) + '\\n');
 const write = defineAgent({
@@ -46,7 +46,7 @@ const sync = defineTask({
     if (fails) throw new Error('failed on purpose');
   },
 });
-module.exports = defineConfig({ embedded: false, agents: [write], tasks: [sync] });`;
+module.exports = defineTeam({ agents: [write], tasks: [sync] });`;
 
 let stage: CliStage;
 beforeAll(async () => void (stage = await CliStage.start()));

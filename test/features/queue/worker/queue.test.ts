@@ -1,7 +1,7 @@
 // The option `queue` without a real server.
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
-import { defineConfig, defineTask } from '../../../../src';
+import { defineTask, defineTeam } from '../../../../src';
 import { opaqueName } from '../../../../src/core/naming/opaque-names';
 import { queueId } from '../../../../src/core/task/queue';
 import { checkBatch } from '../../../../src/features/batch/worker/check-batch';
@@ -40,7 +40,7 @@ const keyless = defineTask({
   input: common.input,
   run: (input, { call }) => call(sync, input),
 });
-const config = defineConfig({ agents: [write], tasks: [sync, outer, keyless] });
+const config = defineTeam({ agents: [write], tasks: [sync, outer, keyless] });
 
 test('`queue` must be a function, and needs `run` or `plan`', () => {
   expect(() => defineTask({ ...common, name: 'a', queue: 'key' as never, run: () => 1 })).toThrow(

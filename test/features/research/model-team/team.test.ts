@@ -214,14 +214,6 @@ describe('the planner with a model', () => {
     const { output } = await act('planner', { goal: 'a poem', roster });
     expect(output).toEqual({ steps });
   });
-
-  it("can plan for a user's own team, which gets the folder of documents unchanged", async () => {
-    const steps = [{ id: 'a', agent: 'writer', instruction: 'write', input: { folder: { $ready: 'docs' } } }];
-    model.becomes(teamScript({ planner: () => ({ steps }) }));
-    const planner = modelPlanner(MODEL, undefined, []);
-    const plan = await planner.act({ goal: 'a poem', docs: '/no/such/folder', roster }, fakeAgentContext());
-    expect(plan).toMatchObject({ steps: [{ id: 'a', input: { folder: '/no/such/folder' } }] });
-  });
 });
 
 const passage = (file: string, ...texts: string[]): Candidate => ({

@@ -18,14 +18,13 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write(
     'cadre.config.js',
-    `const { ApplicationFailure, defineAgent, defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+    `const { ApplicationFailure, defineAgent, defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const shipping = defineAgent({
   name: 'shipping', description: 'Ships', input: z.object({ order: z.number() }), output: z.string(),
   act() { throw ApplicationFailure.nonRetryable('No carrier'); },
 });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [modelAgent({ name: 'clerk', description: 'Helps', model: 'compatible/scripted', instructions: 'Help.', agents: [shipping] })],
 });`,
   );

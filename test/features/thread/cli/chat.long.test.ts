@@ -31,7 +31,7 @@ beforeAll(async () => {
   cli = await CliStage.start();
   cli.folder.write(
     'cadre.config.js',
-    `const { ApplicationFailure, defineConfig, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+    `const { ApplicationFailure, defineTeam, modelAgent } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const refund = { description: 'Refunds', input: z.object({ usd: z.number() }), approval: true, run: () => 'paid' };
 const refuse = () => Promise.reject(ApplicationFailure.nonRetryable('The service is down'));
@@ -40,8 +40,7 @@ const fail = { description: 'Fails', input: z.object({}), effect: 'read', run: r
 const linger = { ...fail, run: (_input, { signal }) => require('node:events').once(signal, 'abort') };
 const study = modelAgent({ name: 'study', description: 'studies', model: 'compatible/scripted', instructions: 'Read.', input: z.object({}) });
 const quoter = modelAgent({ name: 'quoter', description: 'quotes', model: 'compatible/scripted', instructions: 'Help.', input: z.string(), prompt: (text) => 'Quote: ' + text });
-module.exports = defineConfig({
-  embedded: false,
+module.exports = defineTeam({
   agents: [modelAgent({ name: 'clerk', description: 'helps', model: 'compatible/scripted', instructions: 'Help.', tools: { refund, book, fail, linger }, agents: [{ agent: study, background: true }] }), quoter],
 });`,
   );

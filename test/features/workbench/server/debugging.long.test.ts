@@ -12,7 +12,7 @@ import { type CliProcess, ROOT, sane, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 import { storedText } from '../../../support/encryption';
 
-const SOURCE = `import { defineAgent, defineConfig, defineTask, modelAgent } from ${JSON.stringify(join(ROOT, 'dist', 'index.js'))};
+const SOURCE = `import { defineAgent, defineTask, defineTeam, modelAgent } from ${JSON.stringify(join(ROOT, 'dist', 'index.js'))};
 import { z } from ${JSON.stringify(join(ROOT, 'node_modules', 'zod'))};
 
 interface Trip {
@@ -72,7 +72,7 @@ const journey = defineTask({
     return call(cars, input);
   },
 });
-export default defineConfig({ embedded: false, agents: [cars, slow, guide], tasks: [journey] });
+export default defineTeam({ agents: [cars, slow, guide], tasks: [journey] });
 `;
 
 /** Returns the place of the line that ends with the comment `mark`. */

@@ -17,7 +17,7 @@ import { NEW_KEY, storedText } from '../../../support/encryption';
 import { bash, playing, write } from '../../../support/folders';
 import { snapshot } from '../trees';
 
-const SOURCE = `import { defineAgent, defineConfig, defineTask, folder, modelAgent } from ${JSON.stringify(join(ROOT, 'dist', 'index.js'))};
+const SOURCE = `import { defineAgent, defineTask, defineTeam, folder, modelAgent } from ${JSON.stringify(join(ROOT, 'dist', 'index.js'))};
 import { z } from ${JSON.stringify(join(ROOT, 'node_modules', 'zod'))};
 
 const input = z.object({ repo: folder(), ends: z.string().default('well') });
@@ -36,7 +36,7 @@ const fix = defineTask({
     return given.ends === 'both' ? [given.repo, output.workspace] : output;
   },
 });
-export default defineConfig({ embedded: false, agents: [coder, helper, book], tasks: [fix] });
+export default defineTeam({ agents: [coder, helper, book], tasks: [fix] });
 `;
 const HOSTILE = '<img src=x>\n\u001b[8m.txt';
 const TOTAL = 'export function total(a, b) {\r\n  return a + b; // \u001b[0m\r\n}\r\n';

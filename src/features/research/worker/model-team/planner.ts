@@ -14,20 +14,18 @@ import { describeAgent } from './agent-words';
 
 /**
  * Defines the planner that uses a model. The model gets the agents with their current load. An invalid plan
- * is sent back with the reason. After two repairs, the agent `fallback` makes the plan. Without `fallback`,
- * the team has only the user's agents, and no example plan for documents is added.
+ * is sent back with the reason. After two repairs, the agent `fallback` makes the plan.
  */
-export function modelPlanner(model: string, fallback: string | undefined, hidden: readonly string[]) {
+export function modelPlanner(model: string, fallback: string, hidden: readonly string[]) {
   return defineAgent({
     name: planner.name,
     description: 'Plans how the team reaches the goal',
     input: plannerInput,
     output: planner.output,
     skills: planner.skills,
-    policy: modelPolicy(model, fallback === undefined ? {} : { onOpen: { fallback } }),
+    policy: modelPolicy(model, { onOpen: { fallback } }),
     async act({ goal, docs, roster }, context) {
-      const { ready, example, decisions } =
-        fallback === undefined ? withoutSurvey(docs) : await planningData(goal, docs, context);
+      const { ready, example, decisions } = await planningData(goal, docs, context);
       const agents = roster.agents.filter(({ name }) => !hidden.includes(name));
       const names = new Set(agents.map(({ name }) => name));
       // The load changes all the time. It is recorded, so that a retry sends the same prompt and does not pay
@@ -79,10 +77,6 @@ async function planningData(
   const decisions: Decision[] = [];
   const survey = await surveyFor(goal, docs, { ...context, decide: (one) => void decisions.push(one) });
   return { ready: readyOf(docs, survey), example: exampleOf(goal, survey), decisions };
-}
-
-function withoutSurvey(docs: string | undefined): PlanningData {
-  return { ready: new Map(docs === undefined ? [] : [['docs', docs]]), decisions: [] };
 }
 
 function readyOf(docs: string, { shards, statistics }: Survey): PreparedValues {
@@ -152,11 +146,9 @@ function promptOf(
   const breakers =
     openBreakers.map(({ key, kind }) => `${key} (${BREAKER_WORDS[kind]})`).join(', ') || 'none';
   const documents =
-    docs === undefined
+    example === undefined
       ? 'The task names no documents.'
-      : example === undefined
-        ? 'The folder of the documents is the value that is ready as "docs".'
-        : `The documents are in ${JSON.stringify(docs)}. This plan answers a question from them:\n${shownPlan(example)}`;
+      : `The documents are in ${JSON.stringify(docs)}. This plan answers a question from them:\n${shownPlan(example)}`;
   return `Goal: ${goal}\n\nTeam:\n${team}\n\nBreakers that are not closed: ${breakers}\n\n${documents}`;
 }
 

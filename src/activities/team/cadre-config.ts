@@ -1,10 +1,10 @@
 import type { Duration } from '@temporalio/common';
-import type { DailyBudget } from '../core/budget/budget';
-import type { AnyAgent } from './define-agent';
-import type { Task } from './tasks/define-task';
-import type { TenantBudget } from './budget/tenant-budget';
-import type { Hooks } from './hooks/hooks';
-import type { TemporalExtensions } from '../storage/temporal-extensions';
+import type { DailyBudget } from '../../core/budget/budget';
+import type { AnyAgent } from '../define-agent';
+import type { Task } from '../tasks/define-task';
+import type { TenantBudget } from '../budget/tenant-budget';
+import type { Hooks } from '../hooks/hooks';
+import type { TemporalExtensions } from '../../storage/temporal-extensions';
 
 /** See {@link CadreConfig.leadership}. */
 export type Leadership = 'elected' | 'server';
@@ -17,11 +17,6 @@ export interface CadreConfig extends TemporalExtensions {
   agents?: readonly AnyAgent[];
   /** Tasks that `cadre run NAME` and clients can start by name. Define them with `defineTask`. */
   tasks?: readonly Task[];
-  /**
-   * Adds the built-in agents `planner`, `research`, `analysis` and `writer`. The agent `person` is always
-   * there. Default false, or true with `defineConfig`. Prefer `researchTeam` of `cadre/research`.
-   */
-  embedded?: boolean;
   /** Daily budget (UTC) of all agents together. Default: no limit. */
   budget?: DailyBudget;
   /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
@@ -32,7 +27,7 @@ export interface CadreConfig extends TemporalExtensions {
    * - `server`: any worker. Temporal gives each decision to one of them. An idle team then sends nothing, but
    *   `context.term` is not a fencing token.
    *
-   * Default: `server`, unless the team has a leader agent or a `lease`. With `defineConfig`, the default is `elected`.
+   * Default: `server`, unless the team has a leader agent or a `lease`.
    * An election by default sleeps after 30 s without a decision. An explicit `elected` keeps it awake.
    */
   leadership?: Leadership;
@@ -53,17 +48,8 @@ export interface CadreConfig extends TemporalExtensions {
    */
   workflows?: string;
   /**
-   * Your own activities by name, such as `import * as activities from './activities'`. They run in addition
+   * Your own activities by name, such as `import * as activities from '../activities'`. They run in addition
    * to the agents.
    */
   activities?: object;
-}
-
-/**
- * Returns `config` unchanged, so the team has the defaults of version 0.1.0. Workers and test helpers warn of them.
- *
- * @deprecated Use `defineTeam`. Its defaults differ, so read docs/upgrading.md before you change an existing team.
- */
-export function defineConfig(config: CadreConfig): CadreConfig {
-  return config;
 }
