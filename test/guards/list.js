@@ -832,6 +832,46 @@ const ACCESS = [
 /** @type {Guard[]} */
 const ENCRYPTION = [
   {
+    title: 'record: a worker without the key is refused',
+    file: 'src/workers/admission/admission.ts',
+    text: 'compareKey(cadre, current, hasKey) ??',
+    replacement: '',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a worker with a key marks the team, which then refuses a worker without one',
+    },
+  },
+  {
+    title: 'record: a first worker without the key is refused after an encrypted task',
+    file: 'src/workers/admission/admission.ts',
+    text: '(await hasEncryptedTask(client, cadre))',
+    replacement: 'false',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a first worker without the key is refused if the latest task is encrypted',
+    },
+  },
+  {
+    title: 'record: a client without the key starts nothing',
+    file: 'src/client/team-record/team-guard.ts',
+    text: 'startWithDetails: intercept,',
+    replacement: '',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a client without the key writes nothing to Temporal or the store',
+    },
+  },
+  {
+    title: 'record: a client without the key stores nothing',
+    file: 'src/client/team-record/team-guard.ts',
+    text: 'if (layersOf(store).keyring === undefined) await this.checkKey();',
+    replacement: '',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a client without the key writes nothing to Temporal or the store',
+    },
+  },
+  {
     title: 'opaque ids: a worker refuses an SDK without the list of activities',
     file: 'src/workers/checks/check-sdk-members.ts',
     text: 'listsActivities ? [] : [activityNames]',
@@ -896,6 +936,26 @@ const ENCRYPTION = [
 
 /** @type {Guard[]} */
 const ERASURE = [
+  {
+    title: 'record: a client does not erase in another store',
+    file: 'src/assembly/cadre-client.ts',
+    text: 'this.guard?.guardStore(artifacts) ?? artifacts',
+    replacement: 'artifacts',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a client with another store cannot use it, but can cancel a task',
+    },
+  },
+  {
+    title: 'record: an older client does not erase',
+    file: 'src/assembly/cadre-client.ts',
+    text: 'if (!options?.preview) await this.guard?.checkDeletion();',
+    replacement: '',
+    test: {
+      file: 'test/server/team-record/generation.test.ts',
+      title: 'a newer record refuses the deletions of a client, but not their previews',
+    },
+  },
   {
     title: 'traces: the pictures of tools stay out of spans, which no deletion reaches',
     file: 'src/models/call/chat-trace.ts',
@@ -1055,6 +1115,46 @@ const ERASURE = [
 
 /** @type {Guard[]} */
 const EFFECTS = [
+  {
+    title: 'record: a worker with another store is refused',
+    file: 'src/workers/admission/admission.ts',
+    text: '(await compareStore(cadre, current, artifacts))',
+    replacement: 'undefined',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a worker with another store is refused and writes nothing, and one with a copy starts',
+    },
+  },
+  {
+    title: 'record: a worker refuses the default folder with a remote Temporal',
+    file: 'src/assembly/cadre-worker.ts',
+    text: 'if (usesRecord) refuseDefaultFolder(options.artifacts, address);',
+    replacement: '',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a worker refuses the default folder if Temporal is on another machine',
+    },
+  },
+  {
+    title: 'record: a new worker waits for the older worker of a pool',
+    file: 'src/workers/admission/other-releases.ts',
+    text: 'agents.map((agent) => agentQueue(cadre, agent))',
+    replacement: 'agents.map(() => taskQueue(cadre))',
+    test: {
+      file: 'test/server/team-record/generation.test.ts',
+      title: 'a new worker reports ready, and polls only after the older worker of a pool has ended',
+    },
+  },
+  {
+    title: 'record: an older worker is refused',
+    file: 'src/workers/admission/admission.ts',
+    text: 'compareGeneration(cadre, current)',
+    replacement: 'undefined',
+    test: {
+      file: 'test/server/team-record/generation.test.ts',
+      title: 'a newer record refuses a worker until an adoption, which then waits for the newer workers',
+    },
+  },
   {
     title: 'dead worker: an open write keeps its timeout',
     file: 'src/activities/calls/recorded-calls.ts',
