@@ -1,7 +1,7 @@
 // Rehearses the model calls in the stored data of the release. No worker runs, so the release has written every record.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import type { CadreConfig } from '../../../src/activities/define-config';
+import type { CadreConfig } from '../../../src/activities/team/cadre-config';
 import { CallRecords } from '../../../src/features/rehearsal/call/call-records';
 import { rehearseAll } from '../../features/rehearsal/rehearse-all';
 import { TemporaryFolder } from '../../support/temporary-folder';

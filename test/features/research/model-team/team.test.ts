@@ -8,7 +8,6 @@ import { fillInput } from '../../../../src/core/task/output-reference';
 import { type Plan, planProblems } from '../../../../src/core/task/plan';
 import { fallbackOf } from '../../../../src/core/attempt/policy';
 import { modelTeam } from '../../../../src/features/research/worker/model-team';
-import { modelPlanner } from '../../../../src/features/research/worker/model-team/planner';
 import { fakeAgentContext } from '../../../support/agent-context';
 import { askingOf, numberedIn, promptOf, shownPlan, teamScript } from '../../../support/team-model';
 import { modelOfFile } from '../../../models/scripted';
