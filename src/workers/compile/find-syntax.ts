@@ -49,19 +49,14 @@ export function findSyntax(file: string, source: string): ReadonlySet<Syntax> {
 }
 
 function parse(file: string, source: string): swc.Module | undefined {
-  const { parseSync } = loadSwc();
-  const allowsJsx = file.endsWith('x');
-  let problem: string | undefined;
-  // Earlier releases read `.tsx` without JSX, so such a file may have `<T>(value: T) => value`.
-  for (const tsx of allowsJsx ? [true, false] : [false]) {
-    try {
-      return parseSync(source, { syntax: 'typescript', tsx, decorators: true, target: 'esnext' });
-    } catch (error) {
-      problem ??= String(error).split('Caused by:')[0]?.trim();
-    }
+  const tsx = file.endsWith('x');
+  try {
+    return loadSwc().parseSync(source, { syntax: 'typescript', tsx, decorators: true, target: 'esnext' });
+  } catch (error) {
+    if (!tsx) return undefined;
+    const problem = String(error).split('Caused by:')[0]?.trim();
+    throw new SyntaxError(`Cannot parse ${file}: ${problem}`, { cause: error });
   }
-  if (allowsJsx) throw new SyntaxError(`Cannot parse ${file}: ${problem}`);
-  return undefined;
 }
 
 function listNodes(root: object, isSkipped?: (node: SyntaxNode) => boolean): SyntaxNode[] {

@@ -107,23 +107,17 @@ test.each([false, true])('a function follows it too (local: %s)', async (local) 
   expect(evaluate("require('./bundle.cjs').result")).toEqual(RESULT);
 });
 
-test.each([
-  ['legacy', LEGACY, '@Mark static size = 1; constructor(@Mark readonly at: url.URL) {} @Mark open() {}'],
-  ['standard', '{}', ''],
-])(
-  'a file whose %s decorators worked in 0.5.0 keeps the text of its functions',
-  (_kind, tsconfig, members) => {
-    writeFiles({
-      'tsconfig.json': tsconfig,
-      'main.tsx': `import * as url from 'node:url'; const Mark = (..._) => {};
-      @Mark class Shop { ${members} }
+test('a file with simple legacy decorators keeps the text of its functions', () => {
+  writeFiles({
+    'tsconfig.json': LEGACY,
+    'main.ts': `import * as url from 'node:url'; const Mark = (..._) => {};
+      @Mark class Shop { @Mark static size = 1; constructor(@Mark readonly at: url.URL) {} @Mark open() {} }
       export const run = <T>(id: T) => ({ id, /* kept */ at: url.format('a') });`,
-    });
-    expect(evaluate(`String(${LOADER}.requireModule(path.resolve('main.tsx')).run)`)).toBe(
-      "(id) => ({ id, /* kept */at: url.format('a') })",
-    );
-  },
-);
+  });
+  expect(evaluate(`String(${LOADER}.requireModule(path.resolve('main.ts')).run)`)).toBe(
+    "(id) => ({ id, /* kept */at: url.format('a') })",
+  );
+});
 
 test('a field can read a parameter property, and decorators follow tsconfig.json, not their text', () => {
   writeFiles({
