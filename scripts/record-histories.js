@@ -1008,24 +1008,24 @@ async function recordLabelledBreaker(client, temporal) {
 async function recordBreaker(client, temporal) {
   if (isRecorded('breaker')) return;
   const key = 'guarded';
-  if ((await client.breaker(key)).opened === 0) {
+  if ((await client.breakers.read(key)).opened === 0) {
     await (
       await client.start({ goal: 'open it', plan: { steps: [{ id: 'b', agent: key, instruction: 'b' }] } })
     ).result();
   }
   for (const how of ['trip', 'isolate', 'release', 'trip', 'reset'])
-    await client.operateBreaker(key, how, 'a note');
+    await client.breakers.operate(key, how, { note: 'a note' });
   const { breakerId, breakersQueue } = require('../dist/core/naming/names');
   const id = breakerId(client.cadre, key);
   write('breaker', await temporal.workflow.getHandle(id).fetchHistory());
-  const { state } = await client.breaker(key);
+  const { state } = await client.breakers.read(key);
   const origin = { kind: 'continuedAsNew', workflowId: id, runId: 'the first' };
   const resumed = await temporal.workflow.start('breaker', {
     workflowId: breakerId(client.cadre, 'resumed'),
     taskQueue: breakersQueue(client.cadre),
     args: [{ snapshot: { key: 'resumed', state }, origin, overrides: {} }],
   });
-  await client.operateBreaker('resumed', 'trip', 'a note');
+  await client.breakers.operate('resumed', 'trip', { note: 'a note' });
   write('breaker-resumed', await resumed.fetchHistory());
 }
 
@@ -1089,7 +1089,7 @@ async function recordBudget(client, temporal) {
   await writeRuns(await task.resume({ budget: { steps: 2 } }), temporal, 'budget-raised');
   const [{ account }] = (await task.describe()).state.budget.lines;
   write('budget', await temporal.workflow.getHandle(budgetId(client.cadre, account)).fetchHistory());
-  const { state } = await client.budget(account);
+  const { state } = await client.budgets.read(account);
   const id = budgetId(client.cadre, 'agent.resumed');
   const origin = { kind: 'continuedAsNew', workflowId: id, runId: 'the first' };
   const resumed = await temporal.workflow.start('budget', {
@@ -1162,7 +1162,7 @@ async function recordAgents(client, temporal) {
   await research.signal('gossip', 'no gossip');
   await research.signal('gossip', { version: 1, cadre: 'another', from: 'x', seen: {}, asks: true });
   await until(async () => !(await knows('ghost')));
-  await client.leaveAgent('writer');
+  await client.agents.leave('writer');
   const writer = temporal.workflow.getHandle(agentId(client.cadre, 'writer'));
   await writer.result();
   await until(async () => !(await knows('writer')));
@@ -1183,8 +1183,8 @@ async function recordElection(client, temporal) {
   const { electionId, taskQueue } = require('../dist/core/naming/names');
   const id = electionId(client.cadre);
   if (existsSync(join(FOLDER, 'election.json')) && !process.argv.includes('--again')) return;
-  const { term } = await client.resignLeader();
-  while ((await client.leader()).term === term || (await client.leader()).leader === undefined)
+  const { term } = await client.leader.resign();
+  while ((await client.leader.read()).term === term || (await client.leader.read()).leader === undefined)
     await new Promise((resolve) => setTimeout(resolve, 50));
   const election = temporal.workflow.getHandle(id);
   write('election', await election.fetchHistory());

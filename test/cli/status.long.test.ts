@@ -91,8 +91,8 @@ describe('of a busy team', () => {
       { name: 'send', steps: [{ ...step('send', 'broken'), kind: 'retryable' }] },
       { id: 'parcel' },
     );
-    await client.operateBreaker('depot', 'isolate', 'the depot moves');
-    await client.operateBreaker('model', 'trip', 'by hand it is');
+    await client.breakers.operate('depot', 'isolate', { note: 'the depot moves' });
+    await client.breakers.operate('model', 'trip', { note: 'by hand it is' });
     await until(async () => read((await client.status(PATIENT)).attention).length === 2);
     await until(async () => read((await client.status(PATIENT)).breakers).length === 2);
     await until(async () => read((await client.status(PATIENT)).open).tasks === 1);
@@ -139,7 +139,7 @@ describe('of a busy team', () => {
   });
 
   test('a breaker has the same state as in its own command', async () => {
-    const [{ breakers }, asked] = await Promise.all([client.status(PATIENT), client.breakers()]);
+    const [{ breakers }, asked] = await Promise.all([client.status(PATIENT), client.breakers.list()]);
     const states = read(breakers).map(({ key, state }) => [key, state]);
     const byKey = asked.toSorted((a, b) => (a.key < b.key ? -1 : 1));
     expect(states).toEqual(byKey.map(({ key, state }) => [key, state]));
@@ -196,7 +196,7 @@ describe('of a busy team', () => {
     await cli.worker();
     cli.folder.write('up', '');
     await client.task('gated').result();
-    await client.operateBreaker('depot', 'release');
+    await client.breakers.operate('depot', 'release');
     await watching.says(/open +gated has ended/);
     await watching.says(/person +breaker depot no longer waits for a person/);
     const lines = watching.stdout.split('\n').filter((line) => /^\d\d:\d\d:\d\d\.\d{3} {2}/.test(line));

@@ -209,7 +209,7 @@ export class AgentReplicas {
     let check: KnowledgeCheck | undefined;
     const agree = async (): Promise<boolean> => {
       const looked = Date.now();
-      check = await this.client.checkKnowledge().catch(() => undefined);
+      check = await this.client.knowledge.check().catch(() => undefined);
       if (check?.agree && check.replicas.length === count) return true;
       // Large replicas take long to read, and the worker needs the CPU.
       await delay(Math.max(COMPARING_INTERVAL, Date.now() - looked));

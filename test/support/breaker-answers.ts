@@ -21,7 +21,7 @@ export function waitForAnswers(breakers: { readonly prototype: object }, key: st
 
 /** Returns undefined if the breaker does not answer within the client's time limit, as on a busy machine. */
 export function breakerOrUndefined(client: CadreClient, key: string) {
-  return client.breaker(key).catch((error: unknown) => {
+  return client.breakers.read(key).catch((error: unknown) => {
     if (isCadreError(error) && error.type === 'NoWorker') return undefined;
     throw error;
   });

@@ -11,7 +11,7 @@ import { Saga } from '../../src/workflows';
 import type { SagaOptions } from '../../src/core/saga/compensation-stack';
 import type { TaskState } from '../../src/core/event-log/state';
 import type { Resume } from '../../src/core/task/resume-input';
-import type { OwnStep } from '../../src/workflows';
+import type { SagaStep } from '../../src/workflows';
 import type { AnyTeam } from '../../src/core/team/team';
 import type * as team from './own-team';
 
@@ -37,7 +37,7 @@ export async function typed(): Promise<string> {
 /** Steps and end of a saga, set by the test. */
 export interface Script {
   readonly options?: SagaOptions;
-  readonly steps: readonly (OwnStep<AnyTeam, string> & { readonly id: string })[];
+  readonly steps: readonly (SagaStep<AnyTeam, string> & { readonly id: string })[];
   /**
    * End of the saga: fail, wait for a signal, have a bug, or sleep for this time in ms. Default: complete.
    */

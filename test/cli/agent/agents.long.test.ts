@@ -25,7 +25,7 @@ afterAll(() => cli.close());
 const run = (...args: string[]): Promise<Ended> => cli.run(args);
 const decisionsOf = async (agent: string): Promise<DatedDecision[]> => {
   const decisions: DatedDecision[] = [];
-  for await (const decision of client.agentDecisions(agent)) decisions.push(decision);
+  for await (const decision of client.agents.decisions(agent)) decisions.push(decision);
   return decisions;
 };
 
@@ -123,8 +123,8 @@ describe('after some tasks', () => {
         operations: [],
       });
     }
-    await until(async () => (await client.agents()).flatMap((one) => one.replicas).length === 3);
-    await until(async () => (await client.checkKnowledge()).agree);
+    await until(async () => (await client.agents.list()).flatMap((one) => one.replicas).length === 3);
+    await until(async () => (await client.knowledge.check()).agree);
   });
 
   test('the list shows the knowledge and decisions of each agent, and replicas with missing updates', async () => {
@@ -210,7 +210,7 @@ describe('after some tasks', () => {
     const handle = client.temporal.workflow.getHandle('cadre.agent.judge');
     await handle.signal('remember', { version: MESSAGE_VERSION, id: 5 });
     await handle.signal('remember', { version: 99 });
-    await until(async () => (await client.agent('judge')).replicas[0]?.unread === 1);
+    await until(async () => (await client.agents.read('judge')).replicas[0]?.unread === 1);
     const [list, shown] = await Promise.all([run('agents'), run('agent', 'judge')]);
     sane(list);
     sane(shown);
@@ -248,9 +248,9 @@ describe('after some tasks', () => {
     expect(known.stdout).toMatch(/^judge has no replica/);
     expect(decisions.stdout).toMatch(/^2 decisions of judge$/m);
     await until(async () =>
-      (await client.agent('scout')).replicas.every(({ members }) => !members.includes('judge')),
+      (await client.agents.read('scout')).replicas.every(({ members }) => !members.includes('judge')),
     );
-    expect((await client.knowledge('scout')).crdts.map(({ name }) => name)).toContain('verdict');
+    expect((await client.knowledge.read('scout')).crdts.map(({ name }) => name)).toContain('verdict');
   });
 
   test('the last agent that leaves warns that its knowledge is lost', async () => {
@@ -270,7 +270,7 @@ test('reading works without a worker, and an agent leaves when one runs', async 
     { id: 'last' },
   );
   await client.task('last').result();
-  await until(async () => (await client.agents()).length === 1);
+  await until(async () => (await client.agents.list()).length === 1);
   worker.kill('SIGKILL');
   await worker.ended;
   const [list, left, decisions] = await Promise.all([

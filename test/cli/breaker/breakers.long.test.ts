@@ -101,7 +101,7 @@ describe('before any call has failed', () => {
     }
     expect(asJson?.code).toBe(2);
     expect(jsonLines(asJson?.stdout ?? '')).toMatchObject([{ error: { type: 'InputInvalid' } }]);
-    expect(await client.breaker('modle')).toMatchObject({ running: false });
+    expect(await client.breakers.read('modle')).toMatchObject({ running: false });
   });
 
   test('a configuration without a breaker explains how to add one', async () => {
@@ -144,11 +144,11 @@ describe('while the agents fail', () => {
     await watching.says(/no breaker is in use/);
     await until(() => watchingJson.stdout.includes('\n'));
     following = cli.follow(['run', 'a goal', '--id', 'one', '--plan', plan('one', 'writer', 'critic')]);
-    await until(async () => (await client.breaker('model')).kind === 'open');
+    await until(async () => (await client.breakers.read('model')).kind === 'open');
   });
 
   test('the breaker is open, and shown with the rate, the counts, the last error and the next probe', async () => {
-    await until(async () => (await client.breakers()).length === 1);
+    await until(async () => (await client.breakers.list()).length === 1);
     const [list, listed, one, shown] = await Promise.all([
       run('breakers'),
       cli.json(['breakers']),
@@ -261,7 +261,7 @@ describe('while the agents work', () => {
     expect(ended.stdout).toMatch(
       /✓ model is open: no calls until \d\d:\d\d:\d\d UTC, in \d.* m?s; then 1 probe finds out\n/,
     );
-    expect(await client.breaker('model')).toMatchObject({ kind: 'open', why: 'by hand: a drill' });
+    expect(await client.breakers.read('model')).toMatchObject({ kind: 'open', why: 'by hand: a drill' });
     await watchTells('open');
     const id = await taskThatWaits('tripped');
     const shown = await run('show', id);
@@ -289,14 +289,14 @@ describe('while the agents work', () => {
     const tripped = await cli.json(['breaker', "it's spare", 'trip']);
     const { cooldown } = (tripped as unknown as BreakerStatus).state.settings;
     expect(cooldown).toBe(30_000);
-    await client.operateBreaker("it's spare", 'reset');
+    await client.breakers.operate("it's spare", 'reset');
     const elsewhere = cli.folder.write(
       'other.config.js',
       source(cli.folder.path).replace("key: 'it\\'s spare'", "key: 'it\\'s spare', cooldown: 50"),
     );
     const again = await cli.json(['breaker', "it's spare", 'trip', '--config', elsewhere]);
     expect((again as unknown as BreakerStatus).state.settings.cooldown).toBe(30_000);
-    await until(async () => (await client.breakers()).length === 2);
+    await until(async () => (await client.breakers.list()).length === 2);
     const { breakers } = (await cli.json(['breakers'])) as { breakers: BreakerStatus[] };
     expect(breakers.map(({ key, kind }) => [key, kind])).toEqual([
       ["it's spare", 'open'],
@@ -329,14 +329,14 @@ describe('a watch', () => {
   test('in the SDK yields the current state and each change, and ends on request', async () => {
     const controller = new AbortController();
     const seen: string[] = [];
-    for await (const standings of client.watchBreakers({ signal: controller.signal, interval: 50 })) {
+    for await (const standings of client.breakers.watch({ signal: controller.signal, interval: 50 })) {
       const kind = standings.find(({ key }) => key === 'model')?.kind ?? 'none';
       seen.push(kind);
       if (kind === 'isolated') controller.abort();
-      else await client.operateBreaker('model', 'isolate');
+      else await client.breakers.operate('model', 'isolate');
     }
     expect(seen).toEqual(['closed', 'isolated']);
-    await client.operateBreaker('model', 'release');
+    await client.breakers.operate('model', 'release');
   });
 
   test('continues after a restart of the server, until Ctrl-C', async () => {
@@ -363,7 +363,7 @@ const TOLD = /model {2}(open|isolated|closed)/;
 async function watchTells(kind: string): Promise<void> {
   const told = (): string => watching.stdout.split('\n').findLast((line) => TOLD.test(line)) ?? '';
   await until(() => told().includes(kind)).catch(async () => {
-    const standing = JSON.stringify(await client.breaker('model'));
+    const standing = JSON.stringify(await client.breakers.read('model'));
     throw new Error(`The watch does not tell "${kind}" of ${standing}, but:\n${watching.stdout}`);
   });
 }
@@ -383,7 +383,7 @@ async function taskThatWaits(name: string): Promise<string> {
       return state.phase.kind === 'completed' || Object.keys(refusedUntil).length > 0;
     });
     if (Object.keys((await describe()).refusedUntil).length > 0) return id;
-    await client.operateBreaker('model', 'trip');
+    await client.breakers.operate('model', 'trip');
   }
 }
 

@@ -127,7 +127,7 @@ describe('after a task with knowledge', () => {
     laptop.knowledge.register('verdict').assign('innocent');
     laptop.knowledge.map('owners').set('depot', 'me');
     laptop.knowledge.set('facts').add(FACTS[0] ?? '');
-    await client.exchange(laptop, { agent: 'judge' });
+    await client.knowledge.exchange(laptop, { agent: 'judge' });
     const [ended, value] = await Promise.all([run('knowledge', 'judge'), cli.json(['knowledge', 'judge'])]);
     sane(ended);
     expect(ended.code).toBe(0);
@@ -149,7 +149,7 @@ describe('after a task with knowledge', () => {
     expect(stdout).toMatch(/^ {2}appendLog +verdicts +2 entries +judge +[\d:T-]{19}$/m);
     const { webUi, ...standing } = value as unknown as KnowledgeStatus & { webUi: string };
     expect(webUi).toMatch(/\/workflows\/cadre\.agent\.judge$/);
-    expect(standing).toEqual(await client.knowledge('judge'));
+    expect(standing).toEqual(await client.knowledge.read('judge'));
   });
 
   test('the newest three entries of a collection are shown, shortened, or all on request', async () => {
@@ -174,7 +174,7 @@ describe('after a task with knowledge', () => {
   });
 
   test('--check exits with 0 if all replicas agree, and shows how much they know', async () => {
-    await until(async () => (await client.checkKnowledge()).agree);
+    await until(async () => (await client.knowledge.check()).agree);
     const [ended, value] = await Promise.all([
       run('knowledge', '--check'),
       cli.json(['knowledge', '--check']),
@@ -197,9 +197,9 @@ describe('after a task with knowledge', () => {
     await watching.says(/facts \(orSet\) {2}4 entries, the newest "the bridge is shut" by laptop, scout/);
     await watching.says(/sources \(pnCounter\) {2}4, by scout/);
     const removal = Replica.create('tidy');
-    await client.exchange(removal, { agent: 'judge' });
+    await client.knowledge.exchange(removal, { agent: 'judge' });
     removal.knowledge.set('facts').remove(FACTS[1] ?? '');
-    await client.exchange(removal, { agent: 'judge' });
+    await client.knowledge.exchange(removal, { agent: 'judge' });
     await watching.says(/facts \(orSet\) {2}3 entries, 1 gone\n/);
     const lines = watching.stdout.trimEnd().split('\n');
     expect(new Set(lines.map((line) => line.slice(12))).size).toBe(lines.length);
@@ -228,7 +228,7 @@ describe('while a replica cannot be reached by the others', () => {
       operations,
     });
     // The server may list the replica before it has processed the message.
-    await until(async () => (await client.checkKnowledge()).replicas.some(({ lacks }) => 'hermit' in lacks));
+    await until(async () => (await client.knowledge.check()).replicas.some(({ lacks }) => 'hermit' in lacks));
   });
 
   test('--check exits with 1, and shows how much each replica lacks', async () => {

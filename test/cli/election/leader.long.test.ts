@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => cli.close());
 
 const leads = async (): Promise<number | undefined> => {
-  const { leader } = await client.leader();
+  const { leader } = await client.leader.read();
   return leader === undefined ? undefined : Number(leader.identity.split('@')[0]);
 };
 
@@ -66,11 +66,11 @@ test('a task reports that it waits for a leader, and continues when there is one
 
 test('the leader and the candidates are shown in text, in JSON and by query', async () => {
   const other = await cli.worker('--role', 'leader');
-  await until(async () => (await client.leader()).candidates.length === 2);
+  await until(async () => (await client.leader.read()).candidates.length === 2);
   const now = Date.now();
   const ended = await cli.run(['leader']);
   sane(ended);
-  const [holder, term] = [await leads(), (await client.leader()).term];
+  const [holder, term] = [await leads(), (await client.leader.read()).term];
   expect(ended.stdout).toMatch(new RegExp(`✓ ${holder}@.* leads cadre in term ${term}, for `));
   expect(ended.stdout).toMatch(new RegExp(`${holder}@\\S+ +leads, renewed its lease `));
   expect(ended.stdout).toMatch(new RegExp(`${other.pid}@\\S+ +candidate, asked for a term `));
@@ -88,7 +88,7 @@ test('the leader and the candidates are shown in text, in JSON and by query', as
 });
 
 test('resign hands over to another leader and names it, and watch shows the change', async () => {
-  const before = { pid: await leads(), term: (await client.leader()).term };
+  const before = { pid: await leads(), term: (await client.leader.read()).term };
   const watching = cli.follow(['leader', '--watch']);
   await watching.says(/leads cadre/);
   const ended = await cli.run(['leader', 'resign']);
@@ -96,26 +96,26 @@ test('resign hands over to another leader and names it, and watch shows the chan
   expect(ended.code).toBe(0);
   expect(ended.stdout).toMatch(new RegExp(`Asked ${before.pid}@\\S+ to resign from term ${before.term}`));
   expect(await leads()).not.toBe(before.pid);
-  const { term } = await client.leader();
+  const { term } = await client.leader.read();
   expect(term).toBeGreaterThan(before.term);
   expect(ended.stdout).toMatch(new RegExp(`✓ ${await leads()}@\\S+ leads cadre in term ${term}\n`));
   await watching.says(new RegExp(`term ${before.term} ended: ${before.pid}@\\S+ resigned`));
   await watching.says(new RegExp(`${await leads()}@\\S+ leads cadre in term ${term}`));
   watching.kill('SIGINT');
   expect((await watching.ended).code).toBe(0);
-  expect((await client.leader()).past[0]).toMatchObject({ term: before.term, how: 'resigned' });
+  expect((await client.leader.read()).past[0]).toMatchObject({ term: before.term, how: 'resigned' });
 });
 
 test('a stopped leader steps down, and a killed one loses its heartbeat', async () => {
   const first = (await leads()) as number;
-  const { term } = await client.leader();
+  const { term } = await client.leader.read();
   process.kill(first, 'SIGTERM');
   await until(async () => (await leads()) !== first && (await leads()) !== undefined);
   const second = (await leads()) as number;
-  const { term: next } = await client.leader();
+  const { term: next } = await client.leader.read();
   process.kill(second, 'SIGKILL');
-  await until(async () => (await client.leader()).past[0]?.term === next);
-  const { past } = await client.leader();
+  await until(async () => (await client.leader.read()).past[0]?.term === next);
+  const { past } = await client.leader.read();
   expect(past.slice(0, 2)).toMatchObject([
     { term: next, how: 'lostHeartbeat', leader: expect.stringMatching(`^${second}@`) as string },
     { term, how: 'steppedDown', leader: expect.stringMatching(`^${first}@`) as string },
@@ -129,7 +129,7 @@ test('a stopped leader steps down, and a killed one loses its heartbeat', async 
 test('a leader that resigns without another candidate leads again, which is reported, also in JSON', async () => {
   const only = await cli.worker('--role', 'leader');
   await until(async () => (await leads()) === only.pid);
-  const { term } = await client.leader();
+  const { term } = await client.leader.read();
   const watching = cli.follow(['leader', '--watch', '--json']);
   await until(() => watching.stdout.includes('\n'));
   const identity = expect.stringMatching(`^${only.pid}@`) as string;
@@ -138,7 +138,7 @@ test('a leader that resigns without another candidate leads again, which is repo
   const ended = await resign();
   sane(ended);
   expect(ended.code).toBe(0);
-  const { term: second } = await client.leader();
+  const { term: second } = await client.leader.read();
   expect(second).toBeGreaterThan(term);
   expect(ended.stdout).toMatch(
     new RegExp(
@@ -147,7 +147,7 @@ test('a leader that resigns without another candidate leads again, which is repo
   );
   await until(async () => (await announcedTerm()) === second);
   const resigned = json(await resign('--json'));
-  const { term: third } = await client.leader();
+  const { term: third } = await client.leader.read();
   expect(third).toBeGreaterThan(second);
   expect(resigned).toEqual({ resigned: { term: second, identity }, next: { term: third, identity } });
   await until(() => jsonLines(watching.stdout).some((report) => report['term'] === third));

@@ -33,7 +33,9 @@ beforeAll(async () => {
   const { hash } = await client.task('verdict').question('judge');
   await client.task('verdict').answer('judge', 'yes', { hash });
   await client.task('verdict').result();
-  await until(async () => (await client.checkKnowledge()).agree && (await client.agents()).length === 1);
+  await until(
+    async () => (await client.knowledge.check()).agree && (await client.agents.list()).length === 1,
+  );
   // The rest needs no worker. A replica counts as busy if its gossip timer fires while the worker stops.
   await stopWhenIdle(worker);
   while (await isBusy()) await stopWhenIdle(await cli.worker());

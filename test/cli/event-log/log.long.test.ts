@@ -65,12 +65,12 @@ describe('of a completed task', () => {
 
   test('the client returns the same', async () => {
     const client = await cli.client();
-    const { number, state } = await client.stateAt('done', { number: 3 });
+    const { number, state } = await client.task('done').log.stateAt({ number: 3 });
     expect([number, state.phase]).toEqual([3, { kind: 'running' }]);
-    const { before, after, differences } = await client.log('done').diff({ number: 3 }, { number: 4 });
+    const { before, after, differences } = await client.task('done').log.diff({ number: 3 }, { number: 4 });
     expect([before.number, after.number, differences]).toMatchObject([3, 4, [{ path: ['steps', 'a'] }]]);
-    expect(await client.log('done').compare(client.log('again'))).toEqual({ ends: [] });
-    expect((await client.log('done').why('a')).at(-1)?.event).toMatchObject({ type: 'taskStarted' });
+    expect(await client.task('done').log.compare(client.task('again').log)).toEqual({ ends: [] });
+    expect((await client.task('done').log.why('a')).at(-1)?.event).toMatchObject({ type: 'taskStarted' });
   });
 
   test('`diff` finds no difference to an equal run', async () => {

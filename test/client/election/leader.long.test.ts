@@ -121,9 +121,9 @@ function announced(cadre: string, identity: string): Lead {
 }
 
 async function leads(client: CadreClient, identity: string, after = 0): Promise<LeaderReport> {
-  let report = await client.leader();
+  let report = await client.leader.read();
   await until(async () => {
-    report = await client.leader();
+    report = await client.leader.read();
     return report.leader?.identity === identity && report.term > after;
   });
   return report;
@@ -166,7 +166,7 @@ function failingUpdates(client: Client, error: Error): Client {
 
 describe('the leader', () => {
   test('is absent, without a term, if there is no election', async () => {
-    expect(await makeClient('none').leader()).toEqual({
+    expect(await makeClient('none').leader.read()).toEqual({
       cadre: 'none',
       election: 'none.election',
       status: 'none',
@@ -185,8 +185,8 @@ describe('the leader', () => {
     await leads(client, 'holder');
     await stand(cadre, 'z', holdTerm);
     await stand(cadre, 'a', holdTerm);
-    await until(async () => (await client.leader()).candidates.length === 3);
-    const { leader, candidates, past } = await client.leader();
+    await until(async () => (await client.leader.read()).candidates.length === 3);
+    const { leader, candidates, past } = await client.leader.read();
     expect(leader?.since).toBeGreaterThanOrEqual(before);
     expect(leader?.since).toBeLessThanOrEqual(Date.now());
     expect(candidates).toMatchObject([
@@ -203,10 +203,12 @@ describe('the leader', () => {
     await stand(cadre, 'silent', () => Context.current().cancelled);
     await hostElection(cadre);
     const { term } = await leads(client, 'silent');
-    await until(async () => Number((await client.leader()).candidates[0]?.age) > 2 * LEASE_RENEWAL_INTERVAL);
-    expect(await client.leader()).toMatchObject({ term, leader: { identity: 'silent' } });
-    await until(async () => (await client.leader()).past[0]?.term === term);
-    expect((await client.leader()).past[0]).toMatchObject({ term, how: 'lostHeartbeat' });
+    await until(
+      async () => Number((await client.leader.read()).candidates[0]?.age) > 2 * LEASE_RENEWAL_INTERVAL,
+    );
+    expect(await client.leader.read()).toMatchObject({ term, leader: { identity: 'silent' } });
+    await until(async () => (await client.leader.read()).past[0]?.term === term);
+    expect((await client.leader.read()).past[0]).toMatchObject({ term, how: 'lostHeartbeat' });
   });
 
   test('is returned with its own term if the next term starts in the meantime', async () => {
@@ -219,9 +221,9 @@ describe('the leader', () => {
     const { term } = await leads(client, 'first');
     const nextTerm = async (): Promise<void> => {
       end();
-      await until(async () => (await client.leader()).term > term);
+      await until(async () => (await client.leader.read()).term > term);
     };
-    const report = await new CadreClient(beforeHistory(temporal, nextTerm), { cadre }).leader();
+    const report = await new CadreClient(beforeHistory(temporal, nextTerm), { cadre }).leader.read();
     await stop();
     expect(report).toMatchObject({ term, leader: { identity: 'first' }, past: [] });
   });
@@ -240,7 +242,7 @@ describe('the leader', () => {
       id: (await pending()) ?? '',
       identity: 'somebody',
     });
-    const { status, leader, candidates } = await makeClient(cadre).leader();
+    const { status, leader, candidates } = await makeClient(cadre).leader.read();
     expect({ status, leader, candidates }).toEqual({ status: 'running', leader: undefined, candidates: [] });
   });
 
@@ -250,10 +252,10 @@ describe('the leader', () => {
     await stand(cadre, 'holder', announced(cadre, 'holder'));
     await hostElection(cadre);
     const { term } = await leads(client, 'holder');
-    await until(() => client.resignLeader().then(Boolean, () => false));
+    await until(() => client.leader.resign().then(Boolean, () => false));
     const { term: last } = await leads(client, 'holder', term);
     await temporal.workflow.getHandle(electionId(cadre)).terminate();
-    const { status, leader, ...rest } = await client.leader();
+    const { status, leader, ...rest } = await client.leader.read();
     expect([status, leader]).toEqual(['none', undefined]);
     expect(rest).toMatchObject({ term: last, past: [{ term, leader: 'holder', how: 'resigned' }] });
   });
@@ -266,7 +268,7 @@ test('a watch yields the leader first, then only changes, and ends with its sign
   const seen: LeaderReport[] = [];
   const ended = (async () => {
     const { signal } = watching;
-    for await (const report of client.watchLeader({ signal, interval: 20 })) seen.push(report);
+    for await (const report of client.leader.watch({ signal, interval: 20 })) seen.push(report);
   })();
   await until(() => seen.length === 1);
   await hostElection(cadre);
@@ -290,9 +292,9 @@ describe('a request to resign', () => {
       type: 'NoLeader',
       message: expect.stringMatching(message) as string,
     });
-    await expect(client.resignLeader()).rejects.toMatchObject(refused(/there is no election/));
+    await expect(client.leader.resign()).rejects.toMatchObject(refused(/there is no election/));
     await hostElection(cadre);
-    await expect(client.resignLeader()).rejects.toMatchObject(
+    await expect(client.leader.resign()).rejects.toMatchObject(
       refused(/^"nobody" has no leader: term \d+ is vacant/),
     );
   });
@@ -310,7 +312,7 @@ describe('a request to resign', () => {
         .catch((error: WorkflowUpdateFailedError) => error.cause);
     expect(await request({ term: term - 1 })).toMatchObject({ type: 'NoLeader' });
     expect(await request({ term, until: Date.now() - 60_000 })).toMatchObject({ type: 'NoLeader' });
-    expect(await makeClient(cadre).leader()).toMatchObject({ term, leader: { identity: 'holder' } });
+    expect(await makeClient(cadre).leader.read()).toMatchObject({ term, leader: { identity: 'holder' } });
     expect(await request({ term, until: Date.now() + 60_000 })).toEqual({ term, identity: 'holder' });
   });
 
@@ -326,11 +328,11 @@ describe('a request to resign', () => {
     await stop();
     way.set('cut');
     await Promise.all([
-      expect(client.resignLeader()).rejects.toMatchObject({
+      expect(client.leader.resign()).rejects.toMatchObject({
         type: 'NoLeader',
         message: expect.stringMatching(/No worker .* of "late" forwarded the request/) as string,
       }),
-      expect(new CadreClient(far, { cadre }).resignLeader()).rejects.toMatchObject({
+      expect(new CadreClient(far, { cadre }).leader.resign()).rejects.toMatchObject({
         type: 'ServerUnreachable',
       }),
     ]);
@@ -347,7 +349,7 @@ describe('a request to resign', () => {
       failingUpdates(temporal, new WorkflowUpdateRPCTimeoutOrCancelledError('Call cancelled')),
       { cadre },
     );
-    await expect(client.resignLeader()).rejects.toMatchObject({
+    await expect(client.leader.resign()).rejects.toMatchObject({
       type: 'NoLeader',
       message: expect.stringMatching(/forwarded the request/) as string,
     });
@@ -363,6 +365,6 @@ describe('a request to resign', () => {
       failingUpdates(temporal, Object.assign(reason, { details: '', metadata: {} })),
       { cadre },
     );
-    await expect(refused.resignLeader()).rejects.toBe(reason);
+    await expect(refused.leader.resign()).rejects.toBe(reason);
   });
 });

@@ -238,7 +238,7 @@ test.concurrent('a final error is tried once, and does not count', async () => {
   provider('refused').next = () => status(401);
   await expect((await start('refused')).result()).rejects.toMatchObject({ type: 'StepFailed' });
   expect(provider('refused').attempts).toHaveLength(1);
-  expect(await cadre.client.breaker('refused')).toMatchObject({ kind: 'closed', opened: 0 });
+  expect(await cadre.client.breakers.read('refused')).toMatchObject({ kind: 'closed', opened: 0 });
 });
 
 test.concurrent('a local agent has a breaker, too', async () => {
@@ -323,19 +323,19 @@ test.concurrent('a ballot waits, too, and the vote continues without it', async 
 
 test.concurrent('a breaker that was tripped by hand refuses a worker whose calls succeed', async () => {
   expect(await (await start('tripped')).result()).toEqual({ one: 'answered' });
-  const tripped = await cadre.client.operateBreaker('tripped', 'isolate', 'maintenance');
+  const tripped = await cadre.client.breakers.operate('tripped', 'isolate', { note: 'maintenance' });
   expect(tripped).toMatchObject({ kind: 'isolated', why: 'by hand: maintenance' });
   const task = await startUntil('tripped', 'stepRefused');
   expect((await ofType(task, 'stepRefused'))[0]).toMatchObject({ why: 'isolated' });
   // The list asks every breaker, and fails if one of them does not answer in time.
   await until(async () => {
-    const all = await cadre.client.breakers().catch(() => []);
+    const all = await cadre.client.breakers.list().catch(() => []);
     return all.some(({ key, kind }) => key === 'tripped' && kind === 'isolated');
   });
-  await expect(cadre.client.operateBreaker('tripped', 'trip')).rejects.toMatchObject({
+  await expect(cadre.client.breakers.operate('tripped', 'trip')).rejects.toMatchObject({
     type: 'InputInvalid',
   });
-  expect(await cadre.client.operateBreaker('tripped', 'release')).toMatchObject({ kind: 'closed' });
+  expect(await cadre.client.breakers.operate('tripped', 'release')).toMatchObject({ kind: 'closed' });
   expect(await task.result()).toEqual({ one: 'answered' });
 });
 
@@ -360,7 +360,7 @@ test('waiting steps do not keep others from starting, whatever their number', as
 test.concurrent('a new task starts after a reset by hand, however long the breaker would have stayed open', async () => {
   await open('patient');
   provider('patient').down = false;
-  expect(await cadre.client.operateBreaker('patient', 'reset')).toMatchObject({ kind: 'closed' });
+  expect(await cadre.client.breakers.operate('patient', 'reset')).toMatchObject({ kind: 'closed' });
   const task = await startUntil('patient', 'taskCompleted');
   expect(await task.result()).toEqual({ one: 'answered' });
 });

@@ -197,7 +197,7 @@ test.concurrent('a failing agent gets the calls under way and one probe per cool
   expectFewProbesAtOnce(seen, 1);
   expectNoAttemptSpent('failing', seen);
   expectAllDone('failing', seen);
-  expect((await team.client.breaker('failing')).kind).toBe('closed');
+  expect((await team.client.breakers.read('failing')).kind).toBe('closed');
 }, 300_000);
 
 test.concurrent('a hanging agent gets the calls under way and two probes per cooldown, and all tasks complete when it is back', async () => {
@@ -206,7 +206,7 @@ test.concurrent('a hanging agent gets the calls under way and two probes per coo
   expectFewProbesAtOnce(seen, 2, START_TO_CLOSE);
   await expectNoneSpentLater(seen);
   expectAllDone('hanging', seen);
-  expect((await team.client.breaker('hanging')).kind).toBe('closed');
+  expect((await team.client.breakers.read('hanging')).kind).toBe('closed');
 }, 300_000);
 
 test.concurrent('an agent that asks for pauses is not called during them, and no attempt is used up', async () => {
@@ -224,5 +224,5 @@ test.concurrent('an agent that asks for pauses is not called during them, and no
   expect(calls.length).toBeLessThanOrEqual(IN_FLIGHT * pauses);
   expect(new Set(team.http.pacing.calls.map(({ attempt }) => attempt))).toEqual(new Set([1]));
   expectAllDone('pacing', seen);
-  expect(await team.client.breaker('pacing')).toMatchObject({ kind: 'closed', opened: 0 });
+  expect(await team.client.breakers.read('pacing')).toMatchObject({ kind: 'closed', opened: 0 });
 }, 300_000);

@@ -66,7 +66,7 @@ type Agent = keyof typeof AGENTS;
 async function stateOf(agent: Agent): Promise<BreakerState> {
   let state: BreakerState | undefined;
   await until(async () => {
-    state = await team.client.breaker(agent).then(
+    state = await team.client.breakers.read(agent).then(
       (standing) => standing.state,
       () => undefined,
     );
@@ -168,7 +168,7 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
     team.http.closed.becomes(DOWN);
     tasks.closed = await team.start('closed', TASKS);
     [tasks.isolated, tasks.probed] = await Promise.all([waiting('isolated'), waiting('probed')]);
-    await team.client.operateBreaker('isolated', 'isolate', 'maintenance');
+    await team.client.breakers.operate('isolated', 'isolate', { note: 'maintenance' });
     team.http.probed.becomes({ kind: 'hang' });
     // A probe may have failed before the agent began to hang.
     before.probed = await reaches(
@@ -207,8 +207,8 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
       http.release();
     }
     const { kind } = (await stateOf('isolated')).phase;
-    if (kind === 'isolated') await team.client.operateBreaker('isolated', 'release');
-    for (const agent of ['open', 'probed'] as const) await team.client.operateBreaker(agent, 'reset');
+    if (kind === 'isolated') await team.client.breakers.operate('isolated', 'release');
+    for (const agent of ['open', 'probed'] as const) await team.client.breakers.operate(agent, 'reset');
   });
 
   test('closed, with all reports', async () => {
@@ -235,7 +235,7 @@ describe.each(Object.keys(FAULTS))('after %s, a breaker is still', (fault) => {
       PATIENCE,
     );
     expect(team.http.isolated.calls.filter(({ at }) => at > since)).toEqual([]);
-    await team.client.operateBreaker('isolated', 'release');
+    await team.client.breakers.operate('isolated', 'release');
     await expectAllDone('isolated', tasks.isolated);
   });
 

@@ -82,7 +82,7 @@ test('a breaker keeps its state when the process that runs it is killed', async 
     async () => (await tell('halfOpen', { settings: brief, wanted: 1 })).permits.length > 0,
     PATIENCE,
   );
-  await team.client.operateBreaker('isolated', 'isolate', 'maintenance');
+  await team.client.breakers.operate('isolated', 'isolate', { note: 'maintenance' });
   const kinds = ['closed', 'open', 'halfOpen', 'isolated'];
   const states = (): Promise<BreakerState[]> => Promise.all(kinds.map(stateOf));
   const before = await states();
@@ -143,7 +143,7 @@ describe('a breaker that continues in a new run under load', () => {
   test.each(['closed', 'isolated'] as const)(
     'loses no report that it answered, and stays %s',
     async (kind) => {
-      if (kind === 'isolated') await team.client.operateBreaker(key, 'isolate', 'load');
+      if (kind === 'isolated') await team.client.breakers.operate(key, 'isolate', { note: 'load' });
       const before = await stateOf(key);
       const { sent, replies } = await drive({ calls: [WELL], refused: 1 }, 900);
       expect(sent).toBeLessThan(900);
@@ -162,8 +162,8 @@ describe('a breaker that continues in a new run under load', () => {
   );
 
   test('never grants more permits than probes', async () => {
-    await team.client.operateBreaker(key, 'release');
-    await team.client.operateBreaker(key, 'trip', 'load');
+    await team.client.breakers.operate(key, 'release');
+    await team.client.breakers.operate(key, 'trip', { note: 'load' });
     const { replies } = await drive({ wanted: 1 }, rounds(50, 300));
     expect(replies.flatMap(({ permits }) => permits).length).toBeLessThanOrEqual(PROBES);
     const { phase, granted } = await stateOf(key);

@@ -287,7 +287,7 @@ async function opens(name: string): Promise<void> {
   const { attempts } = provider(name);
   const opening = await client.startSaga({ name: 'opens', steps: [doing('opens', name)] as Steps });
   await until(() => attempts.length > 0);
-  await until(async () => (await client.breaker(name)).kind === 'open');
+  await until(async () => (await client.breakers.read(name)).kind === 'open');
   await opening.cancel();
   await opening.result().catch(() => undefined);
 }
@@ -661,7 +661,7 @@ test.concurrent('a worker that stops during a probe releases the permit, and use
   await stopFirst();
   expect(await waiting.result()).toEqual({ a: 'answered' });
   expect(there.attempts).toMatchObject([{ attempt: 2, checkpoint: { reached: 2 } }]);
-  await until(async () => (await client.breaker('handed')).kind === 'closed');
+  await until(async () => (await client.breakers.read('handed')).kind === 'closed');
 });
 
 test.concurrent('a worker that stops while calls ask the breaker loses none of them', async () => {

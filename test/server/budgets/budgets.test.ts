@@ -201,7 +201,7 @@ async function failureOf(task: TaskHandle): Promise<{ type?: string; details?: u
 }
 
 async function accountOf(task: TaskHandle) {
-  return cadre.client.budget(taskAccount((await task.describe()).state.root));
+  return cadre.client.budgets.read(taskAccount((await task.describe()).state.root));
 }
 
 /** Returns the account when it has no reservations left. */
@@ -291,7 +291,7 @@ test('a step waits for a busy account, and uses up no attempt', async () => {
     expect.objectContaining({ type: 'stepRefused', breaker: 'busy budget agent.jostled' }),
   );
   expect(paid.calls).toBe(1);
-  const stateOf = async () => (await cadre.client.budget(agentAccount('jostled'))).state;
+  const stateOf = async () => (await cadre.client.budgets.read(agentAccount('jostled'))).state;
   await until(async () => (await stateOf()).reserved.calls === 0);
   expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
 }, 120_000);
@@ -320,7 +320,7 @@ test('a step waits for an account that is late while workers run workflows, and 
   }
   await task.result();
   expect(paid.calls).toBe(1);
-  const stateOf = async () => (await cadre.client.budget(agentAccount('overtaken'))).state;
+  const stateOf = async () => (await cadre.client.budgets.read(agentAccount('overtaken'))).state;
   await until(async () => (await stateOf()).reserved.calls === 0);
   expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
 }, 120_000);
@@ -533,7 +533,7 @@ test('an agent cannot exceed its daily budget over all tasks', async () => {
   expect((await settledAccount(two)).used).toMatchObject({ tokens: 10, calls: 1 });
   // The server lists a new account after a moment.
   await until(async () => {
-    const listed = (await cadre.client.budgets()).map(({ account }) => account);
+    const listed = (await cadre.client.budgets.list()).map(({ account }) => account);
     return listed.length > 1 && listed.includes(agentAccount('frugal'));
   });
 });

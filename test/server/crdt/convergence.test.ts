@@ -104,11 +104,11 @@ test(`${AGENTS.length} agents lose and duplicate nothing (seed ${SEED})`, async 
   // Ten rounds of gossip, on an idle machine.
   if (SOAK) expect(milliseconds).toBeLessThan(10_000);
   for (const name of AGENTS) {
-    expect(ledger.problemsOf(await cadre.client.knowledge(name))).toEqual([]);
+    expect(ledger.problemsOf(await cadre.client.knowledge.read(name))).toEqual([]);
   }
   for (const one of facts) expect(runsOf(one).length).toBeGreaterThan(CONTINUED_MINIMUM);
 
-  const { replicas } = await cadre.client.checkKnowledge();
+  const { replicas } = await cadre.client.knowledge.check();
   const [first, ...others] = replicas.map(({ versionVector }) => versionVector);
   for (const other of others) expect(other).toEqual(first);
   // Each operation has a dot, and each replica has one for joining. A removal may find nothing to remove.
@@ -120,9 +120,9 @@ test(`${AGENTS.length} agents lose and duplicate nothing (seed ${SEED})`, async 
 test('every decision is counted once', async () => {
   const decided: string[] = [];
   for (const name of AGENTS) {
-    const { decided: count, remembered } = await cadre.client.agent(name);
+    const { decided: count, remembered } = await cadre.client.agents.read(name);
     const texts: string[] = [];
-    for await (const { rationale } of cadre.client.agentDecisions(name)) texts.push(rationale);
+    for await (const { rationale } of cadre.client.agents.decisions(name)) texts.push(rationale);
     expect(texts).toHaveLength(count);
     expect(remembered).toBeGreaterThanOrEqual(count);
     decided.push(...texts);

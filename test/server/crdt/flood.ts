@@ -65,7 +65,7 @@ function reasonOf(error: unknown): string {
 
 /** Returns the value of each counter that `name` knows, and the size of each collection. */
 export async function knownTo(cadre: AgentReplicas, name: string): Promise<Record<string, unknown>> {
-  const { crdts } = await cadre.client.knowledge(name);
+  const { crdts } = await cadre.client.knowledge.read(name);
   return Object.fromEntries(
     crdts.map((one) => [one.name, one.type === 'gCounter' ? one.value : one.entries.length]),
   );

@@ -48,7 +48,7 @@ async function tell(member: string, operation: Operation = ledger.draw()): Promi
 
 /** Returns acknowledged operations that `members` lack, and entries that no operation wrote. */
 async function lost(...members: string[]): Promise<string[]> {
-  const standings = await Promise.all(members.map((member) => cadre.client.knowledge(member)));
+  const standings = await Promise.all(members.map((member) => cadre.client.knowledge.read(member)));
   return standings.flatMap((standing) => ledger.problemsOf(standing));
 }
 
@@ -82,7 +82,7 @@ test('a new agent joins while others exchange updates, and gets all knowledge', 
 test('an agent leaves while others exchange updates, shares its latest knowledge first, and stays away', async () => {
   const traffic = new Traffic(['ada', 'ben']);
   await tell('cyd');
-  expect(await cadre.client.leaveAgent('cyd')).toEqual(['cyd']);
+  expect(await cadre.client.agents.leave('cyd')).toEqual(['cyd']);
   await until(async () => (await statusOf('cyd')) === 'COMPLETED');
   const before = told;
   await until(() => told > before + 20);
@@ -93,12 +93,12 @@ test('an agent leaves while others exchange updates, shares its latest knowledge
     expect((await cadre.report(member)).members).toEqual(['ada', 'ben']);
   }
   expect(await statusOf('cyd')).toBe('COMPLETED');
-  await expect(cadre.client.agent('cyd')).rejects.toMatchObject({ type: 'AgentNotFound' });
+  await expect(cadre.client.agents.read('cyd')).rejects.toMatchObject({ type: 'AgentNotFound' });
 });
 
 test('the last agent but one can leave, too', async () => {
   await tell('ben');
-  await cadre.client.leaveAgent('ben');
+  await cadre.client.agents.leave('ben');
   await until(async () => (await statusOf('ben')) === 'COMPLETED');
   await until(async () => (await cadre.report('ada')).members.length === 1);
   expect(await lost('ada')).toEqual([]);
@@ -128,7 +128,7 @@ test('an agent that lost its state is started again by other agents, as a new re
 
 async function decisionsOf(agent: string): Promise<unknown[]> {
   const decisions: unknown[] = [];
-  for await (const decision of cadre.client.agentDecisions(agent)) decisions.push(decision);
+  for await (const decision of cadre.client.agents.decisions(agent)) decisions.push(decision);
   return decisions;
 }
 
@@ -136,7 +136,7 @@ test('an agent that lost its state is started again by a task that reads, and ge
   await terminate('ben');
   await tell('ada', { type: 'orSet', name: 'facts', add: 'of the time without ben' });
   await until(async () => (await lost('ada')).length === 0);
-  const facts = (await cadre.client.knowledge('ada')).crdts.find(({ name }) => name === 'facts');
+  const facts = (await cadre.client.knowledge.read('ada')).crdts.find(({ name }) => name === 'facts');
   const known = facts?.entries.length ?? 0;
   const input = { additions: ['of a task'], counted: 3, fails: 1 };
   const steps = [{ id: 'learn', agent: 'ben', instruction: 'learn', input }];
@@ -149,7 +149,7 @@ test('an agent that lost its state is started again by a task that reads, and ge
   ]);
   await cadre.converged(2);
   expect(await lost('ada', 'ben')).toEqual([]);
-  expect((await cadre.client.agent('ben')).decided).toBe(1);
+  expect((await cadre.client.agents.read('ben')).decided).toBe(1);
 });
 
 test('an agent that no worker knows is removed from the members', async () => {
@@ -185,7 +185,7 @@ test(`${REPLICAS} replicas of one agent share its tasks, and are shown as one`, 
   while (!(await areThere())) await learn();
   await cadre.converged(2 + REPLICAS);
   expect(await lost('ada', 'gus')).toEqual([]);
-  const { decided, remembered, decisions, replicas } = await cadre.client.agent('gus');
+  const { decided, remembered, decisions, replicas } = await cadre.client.agents.read('gus');
   expect({ decided, remembered }).toEqual({ decided: tasks, remembered: tasks });
   expect(decisions).toHaveLength(tasks);
   expect(replicas.map(({ member }) => member)).toEqual(members);
@@ -193,7 +193,7 @@ test(`${REPLICAS} replicas of one agent share its tasks, and are shown as one`, 
     expect(one.remembered).toBeGreaterThan(0);
     expect(one.remembered).toBeLessThan(tasks);
   }
-  expect((await cadre.client.agents()).map(({ agent }) => agent)).toEqual(['ada', 'ben', 'gus']);
+  expect((await cadre.client.agents.list()).map(({ agent }) => agent)).toEqual(['ada', 'ben', 'gus']);
 });
 
 test('no workflow task fails', async () => {

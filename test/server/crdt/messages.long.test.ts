@@ -362,7 +362,7 @@ async function removals(
   from: number,
   count: number,
 ): Promise<Operation[]> {
-  const { crdts } = await of.client.knowledge(member);
+  const { crdts } = await of.client.knowledge.read(member);
   const dots = await of.dotsOf(member, big(0));
   // A client's read also has the entries of other replicas.
   const own = crdts.find(({ name }) => name === 'big')?.entries.filter(({ key }) => dots.has(key)) ?? [];

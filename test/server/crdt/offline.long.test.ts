@@ -27,7 +27,7 @@ const FACTS = AGENTS.map((name) => `of ${name}`);
 
 /** Returns the facts that `name` knows. */
 async function factsOf(name: string): Promise<ReadonlySet<unknown>> {
-  const { crdts } = await cadre.client.knowledge(name);
+  const { crdts } = await cadre.client.knowledge.read(name);
   const facts = crdts.find((one) => one.name === 'facts')?.value;
   return new Set(Array.isArray(facts) ? facts : []);
 }
@@ -42,7 +42,7 @@ describe('a replica outside Temporal', () => {
   test('exchanges all knowledge with the team', async () => {
     laptop.knowledge.set('facts').add('of the laptop');
     laptop.knowledge.counter('sources').increment(5);
-    const { sent, received, member } = await cadre.client.exchange(laptop, { agent: 'ben' });
+    const { sent, received, member } = await cadre.client.knowledge.exchange(laptop, { agent: 'ben' });
     // Each agent has joined and done two operations.
     expect({ sent, received, member }).toEqual({ sent: 2, received: 3 * AGENTS.length, member: 'ben' });
     expect(factsIn(laptop)).toEqual(new Set([...FACTS, 'of the laptop']));
@@ -54,10 +54,14 @@ describe('a replica outside Temporal', () => {
   test('can exchange again with any agent, without an effect', async () => {
     const { versionVector } = laptop;
     for (const agent of AGENTS) {
-      expect(await cadre.client.exchange(laptop, { agent })).toEqual({ member: agent, sent: 0, received: 0 });
+      expect(await cadre.client.knowledge.exchange(laptop, { agent })).toEqual({
+        member: agent,
+        sent: 0,
+        received: 0,
+      });
     }
     expect(laptop.versionVector).toEqual(versionVector);
-    expect((await cadre.client.checkKnowledge()).agree).toBe(true);
+    expect((await cadre.client.knowledge.check()).agree).toBe(true);
   });
 
   test('continues from a file, with another id', async () => {
@@ -65,11 +69,14 @@ describe('a replica outside Temporal', () => {
     loaded.knowledge.set('facts').remove('of ada');
     loaded.knowledge.set('facts').add('of the file');
     laptop.knowledge.set('facts').add('of the laptop, later');
-    await Promise.all([cadre.client.exchange(loaded), cadre.client.exchange(laptop, { agent: 'cyd' })]);
+    await Promise.all([
+      cadre.client.knowledge.exchange(loaded),
+      cadre.client.knowledge.exchange(laptop, { agent: 'cyd' }),
+    ]);
     await cadre.converged(AGENTS.length);
     const expected = new Set(['of ben', 'of cyd', 'of the file', 'of the laptop', 'of the laptop, later']);
     for (const name of AGENTS) expect(await factsOf(name)).toEqual(expected);
-    await cadre.client.exchange(laptop);
+    await cadre.client.knowledge.exchange(laptop);
     expect(factsIn(laptop)).toEqual(expected);
   });
 
@@ -77,20 +84,20 @@ describe('a replica outside Temporal', () => {
     const ahead = Replica.create('ahead', { now: () => Date.now() + 2 * DAY });
     ahead.knowledge.register('topic').assign('tomorrow');
     const before = await factsOf('ada');
-    await expect(cadre.client.exchange(ahead, { agent: 'ada' })).rejects.toMatchObject({
+    await expect(cadre.client.knowledge.exchange(ahead, { agent: 'ada' })).rejects.toMatchObject({
       type: 'ExchangeRefused',
       message: expect.stringMatching(
         /"ada" rejected the changes: .*"ahead:.*48 hours after the clock here/,
       ) as string,
     });
     expect(await factsOf('ada')).toEqual(before);
-    expect((await cadre.client.checkKnowledge()).agree).toBe(true);
+    expect((await cadre.client.knowledge.check()).agree).toBe(true);
     // The replica received the agents' knowledge anyway.
     expect(factsIn(ahead)).toEqual(before);
   });
 
   test('gets an error for an unknown agent', async () => {
-    await expect(cadre.client.exchange(laptop, { agent: 'zoe' })).rejects.toMatchObject({
+    await expect(cadre.client.knowledge.exchange(laptop, { agent: 'zoe' })).rejects.toMatchObject({
       type: 'AgentNotFound',
     });
   });

@@ -92,7 +92,7 @@ test('an agent refuses another value for a write that it has, and keeps its own'
     await replicas.tell('archivist', laptop.id, laptop.seen, delta);
   await until(async () => ((await replicas.report('archivist'))?.refused ?? 0) > 0, PATIENCE);
   expect((await replicas.report('archivist'))?.refusals[0]?.why).toContain('different values for write 1');
-  const { crdts } = await cadre.client.knowledge('archivist');
+  const { crdts } = await cadre.client.knowledge.read('archivist');
   expect(crdts.find(({ name }) => name === 'notes')?.value).toEqual(['first']);
 });
 

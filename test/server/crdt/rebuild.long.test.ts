@@ -52,7 +52,7 @@ beforeAll(async () => {
     for (const name of AGENTS.slice(0, 2)) await tell(name, round);
     await quiet();
     for (const name of AGENTS) await ask(name);
-    if (round === ROUNDS / 2) await cadre.client.leaveAgent('cyd');
+    if (round === ROUNDS / 2) await cadre.client.agents.leave('cyd');
   }
   await until(async () => !(await cadre.report('ada')).members.includes(STRANGER));
   await cadre.converged(2);

@@ -51,7 +51,7 @@ test('a flood from one client arrives complete and in order, and fails no workfl
   const [senders, count] = [60, 2];
   await sendInOrder(cadre, 'cyd', { senders, count });
   await until(async () => (await cadre.report('cyd')).remembered === senders * count, PATIENCE);
-  const { crdts } = await cadre.client.knowledge('cyd');
+  const { crdts } = await cadre.client.knowledge.read('cyd');
   const sent = crdts.find(({ name }) => name === 'sent')?.value as [sender: number, index: number][];
   for (let sender = 0; sender < senders; sender += 1) {
     const indexes = sent.filter(([one]) => one === sender).map(([, index]) => index);

@@ -50,7 +50,7 @@ test('the server and the laptop both have all writes in the end', async () => {
   await running(async (started) => {
     for (const member of ['ada', 'ben']) await remember(started, member, `${member} 2`);
     await started.converged(2);
-    await started.client.exchange(laptop, { agent: 'ben' });
+    await started.client.knowledge.exchange(laptop, { agent: 'ben' });
     expect(read()).toEqual([new Set(['ada 1', 'ada 2', 'ben 1', 'ben 2']), 4]);
   });
   rmSync(data, { recursive: true });
@@ -58,11 +58,11 @@ test('the server and the laptop both have all writes in the end', async () => {
   await running(async (started) => {
     await remember(started, 'ada', 'ada 3');
     await started.converged(2);
-    await started.client.exchange(laptop, { agent: 'ben' });
+    await started.client.knowledge.exchange(laptop, { agent: 'ben' });
     expect(read()).toEqual([new Set(['ada 1', 'ada 2', 'ada 3', 'ben 1', 'ben 2']), 5]);
     await started.converged(2);
     for (const name of ['ada', 'ben']) {
-      const { crdts } = await started.client.knowledge(name);
+      const { crdts } = await started.client.knowledge.read(name);
       expect(crdts.find(({ name: of }) => of === 'count')?.value).toBe(5);
     }
   });

@@ -63,7 +63,7 @@ test(`${OPERATIONS} operations are all kept, in short runs`, async () => {
   expect(lengths[0]?.length).toBeGreaterThan(1);
   expect(Math.max(...lengths.flat())).toBeLessThanOrEqual(EVENTS_MAXIMUM);
   for (const name of AGENTS) expect(await valuesOf(name)).toEqual(EXPECTED);
-  expect((await cadre.client.checkKnowledge()).agree).toBe(true);
+  expect((await cadre.client.knowledge.check()).agree).toBe(true);
 }, 180_000);
 
 /** Returns the operations from `message * BATCH` on: counters, repeated facts, changing owners, and a log. */
@@ -98,7 +98,7 @@ const EXPECTED = {
 
 /** Returns the values of counters, and the sizes of collections. */
 async function valuesOf(name: string): Promise<Record<string, unknown>> {
-  const { crdts } = await cadre.client.knowledge(name);
+  const { crdts } = await cadre.client.knowledge.read(name);
   return Object.fromEntries(
     crdts.map((one) => [one.name, typeof one.value === 'number' ? one.value : one.entries.length]),
   );

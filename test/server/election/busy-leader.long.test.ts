@@ -13,7 +13,7 @@ let cadre: ServerCadre;
 
 beforeAll(async () => {
   cadre = await startServerCadre([...embeddedAgents, agent('blocker', block)], { lease: 1500 });
-  await until(async () => (await cadre.client.leader()).leader !== undefined);
+  await until(async () => (await cadre.client.leader.read()).leader !== undefined);
 });
 
 afterAll(async () => {
@@ -30,20 +30,20 @@ function block(): string {
 
 test('a leader keeps its term while its own agents index many documents', async () => {
   writeDocuments();
-  const before = await cadre.client.leader();
+  const before = await cadre.client.leader.read();
   const task = await cadre.client.start({ goal: 'How long are backups kept?', docs: folder.path });
   await task.result();
-  const after = await cadre.client.leader();
+  const after = await cadre.client.leader.read();
   expect(after.term).toBe(before.term);
   expect(after.leader).toEqual(before.leader);
   expect(after.past).toEqual([]);
 }, 120_000);
 
 test('a worker whose main thread is blocked loses its term, and the task still ends', async () => {
-  const { term } = await cadre.client.leader();
+  const { term } = await cadre.client.leader.read();
   const task = await cadre.client.start({ goal: 'block', plan: { steps: [step('a', 'blocker')] } });
   await expect(task.result()).resolves.toEqual({ a: 'done' });
-  const { past } = await cadre.client.leader();
+  const { past } = await cadre.client.leader.read();
   // Either the server or the leader noticed it first.
   const how = expect.stringMatching(/^(lostHeartbeat|failed)$/);
   expect(past).toContainEqual(expect.objectContaining({ term, how }));

@@ -46,9 +46,9 @@ async function finished(task: TaskHandle, id: string): Promise<number> {
 
 /** Waits for a leader in a term higher than `after`. */
 async function leads(client: CadreClient, after = 0): Promise<LeaderReport> {
-  let report = await client.leader();
+  let report = await client.leader.read();
   await until(async () => {
-    report = await client.leader();
+    report = await client.leader.read();
     return report.leader !== undefined && report.term > after;
   });
   return report;
@@ -74,7 +74,7 @@ test.each(['first', 'last'] as const)(
   async (to) => {
     const { client } = cadre;
     const { term: first } = await leads(client);
-    await until(() => client.resignLeader().then(Boolean, () => false));
+    await until(() => client.leader.resign().then(Boolean, () => false));
     await leads(client, first);
     const { task, term } = await planned(client, to);
     expect(term).toBeGreaterThan(first);
@@ -106,7 +106,7 @@ test("a task that has seen a much higher term than the leader's raises the term,
     const { term: low } = await leads(client);
     expect(low).toBeLessThan(far);
     expect(await finished(task, client.cadre)).toBe(far + 1);
-    expect((await client.leader()).past[0]).toMatchObject({
+    expect((await client.leader.read()).past[0]).toMatchObject({
       term: low,
       how: 'failed',
       reason: `A task has seen the higher term ${far}`,

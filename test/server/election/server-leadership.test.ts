@@ -101,8 +101,8 @@ test('a task with two concurrent reassignments and an undecided vote needs no el
       ['assigned', 0],
       ['aggregated', 0],
     ]);
-    await until(async () => (await client.leader()).deciders?.length === 1);
-    expect(await client.leader()).toMatchObject({ status: 'none', term: 0, candidates: [] });
+    await until(async () => (await client.leader.read()).deciders?.length === 1);
+    expect(await client.leader.read()).toMatchObject({ status: 'none', term: 0, candidates: [] });
     await expect(client.temporal.workflow.getHandle(electionId('cadre')).describe()).rejects.toThrow(
       /not found/,
     );
@@ -223,14 +223,14 @@ describe('a planner whose worker stops during a model call', () => {
       });
       expect(turns).toEqual([1]);
       const charged = { used: { calls: 1 }, reserved: { calls: 0 } };
-      expect((await own.budget('cadre')).state).toMatchObject(charged);
+      expect((await own.budgets.read('cadre')).state).toMatchObject(charged);
       // The second worker changes the number of pollers in the roster.
       const second = await createWorker({ leadership, identity: 'second' });
       await second.runUntil(() => task.result());
       const returned = (await eventsOf(task)).filter(({ type }) => type === 'leaderWorkReturned');
       expect(returned).toMatchObject([{ why: 'handedBack' }]);
       expect(turns).toEqual([1, 2]);
-      expect((await own.budget('cadre')).state).toMatchObject({ ...charged, used: { calls: 2 } });
+      expect((await own.budgets.read('cadre')).state).toMatchObject({ ...charged, used: { calls: 2 } });
     },
   );
 

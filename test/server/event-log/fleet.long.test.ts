@@ -66,7 +66,7 @@ beforeAll(async () => {
     },
   );
   const { client } = cadre;
-  await until(async () => (await client.leader()).leader !== undefined);
+  await until(async () => (await client.leader.read()).leader !== undefined);
   await record('begun');
 
   const learnt = (facts: string[]) => ({ steps: [step('learn', 'scout', { input: facts })] });
@@ -80,16 +80,16 @@ beforeAll(async () => {
   };
   await client.start({ goal: 'wait', plan: gated }, { id: 'gated' });
   await until(async () => (await client.task('gated').pending()).some(({ step: id }) => id === 'waits'));
-  await client.operateBreaker('model', 'trip', 'by hand');
+  await client.breakers.operate('model', 'trip', { note: 'by hand' });
   await record('working');
 
-  await client.operateBreaker('model', 'reset');
+  await client.breakers.operate('model', 'reset');
   await client.startSaga(
     { name: 'asks', steps: [{ ...step('ask', 'judge', { input: ['two'] }), approval: {} }] },
     { id: 'asking' },
   );
   await until(async () => (await client.task('asking').describe()).state.phase.kind === 'awaitingApproval');
-  await client.operateBreaker('depot', 'isolate', 'it moves');
+  await client.breakers.operate('depot', 'isolate', { note: 'it moves' });
   await record('asking');
 
   writeFileSync(join(folder.path, 'up'), '');
@@ -97,9 +97,9 @@ beforeAll(async () => {
   const { hash } = await client.task('asking').question('ask');
   await client.task('asking').answer('ask', 'yes', { hash });
   await client.task('asking').result();
-  await client.resignLeader();
-  await until(async () => (await client.leader()).term > (moments['begun']?.leader.term ?? 0));
-  await until(async () => (await client.leader()).leader !== undefined);
+  await client.leader.resign();
+  await until(async () => (await client.leader.read()).term > (moments['begun']?.leader.term ?? 0));
+  await until(async () => (await client.leader.read()).leader !== undefined);
   await record('done');
 
   // The id of a terminated agent is used again. The earlier workflow does not belong to the new one.
@@ -121,14 +121,14 @@ afterAll(async () => {
 async function record(name: string): Promise<void> {
   const { client } = cadre;
   const check = await settled();
-  const { term, leader } = await client.leader();
+  const { term, leader } = await client.leader.read();
   const tasks: Record<string, readonly [number, TaskState]> = {};
   for await (const { id, status } of client.list()) {
     if (status !== 'running') continue;
     const { events, state } = await client.task(id).describe();
     tasks[id] = [events, state];
   }
-  const breakers = (await client.breakers()).map(({ key, state }) => [key, state] as const);
+  const breakers = (await client.breakers.list()).map(({ key, state }) => [key, state] as const);
   moments[name] = {
     time: Date.now(),
     leader: { term, identity: leader?.identity },
@@ -151,12 +151,12 @@ async function settled(): Promise<KnowledgeCheck> {
     }
     return true;
   };
-  let check = await client.checkKnowledge();
+  let check = await client.knowledge.check();
   let before = '';
   // Lists are about a second old. If two lists a second apart are the same, they no longer contain ended
   // workflows.
   await until(async () => {
-    check = await client.checkKnowledge();
+    check = await client.knowledge.check();
     const listed: string[] = [];
     for await (const { id, status } of client.list()) listed.push(`${id} ${status}`);
     const now = JSON.stringify([check, listed]);

@@ -143,7 +143,7 @@ test('the log of a fork starts with its origin, and shows shared steps as comple
 
 test('changes of a fork reach its steps, and shared knowledge is remembered once', async () => {
   const counted = async (): Promise<unknown> =>
-    (await cadre.client.knowledge('worker')).crdts.find(({ name }) => name === 'steps')?.value;
+    (await cadre.client.knowledge.read('worker')).crdts.find(({ name }) => name === 'steps')?.value;
   const events = await run('taught');
   const before = await counted();
   const { id } = await cadre.client.fork('taught', {

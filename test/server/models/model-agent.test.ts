@@ -107,7 +107,7 @@ test('a provider that is down opens the breaker of its model, and the fallback r
   const task = await start(() => ({ kind: 'error', status: 529 }), one('relying'));
   expect(await task.result()).toEqual({ one: 'without a model' });
   // The step does not wait for the worker's report to the shared breaker.
-  await until(async () => (await cadre.client.breaker('openai/overloaded')).kind === 'open');
+  await until(async () => (await cadre.client.breakers.read('openai/overloaded')).kind === 'open');
 });
 
 test('a rejected request ends the step at the first call', async () => {

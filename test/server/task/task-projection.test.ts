@@ -486,7 +486,7 @@ async function watch(
   const resigned =
     resignAfter === undefined
       ? undefined
-      : after(resignAfter).then(() => cadre.client.resignLeader().catch(() => undefined));
+      : after(resignAfter).then(() => cadre.client.leader.resign().catch(() => undefined));
   let done = false;
   while (!done) {
     done = await Promise.race([ended, after(10).then(() => false)]);

@@ -92,10 +92,10 @@ const run = (plan: Plan) => cadre.run({ goal: 'a goal', plan });
 const alone = (name: string): Plan => ({ steps: [step('a', name)] });
 const known = async (name: string) =>
   Object.fromEntries(
-    (await cadre.client.knowledge(name)).crdts.map((crdt) => [`${crdt.type} ${crdt.name}`, crdt.value]),
+    (await cadre.client.knowledge.read(name)).crdts.map((crdt) => [`${crdt.type} ${crdt.name}`, crdt.value]),
   );
 const decided = async (name: string) =>
-  (await cadre.client.agent(name)).decisions.map(({ rationale }) => rationale);
+  (await cadre.client.agents.read(name)).decisions.map(({ rationale }) => rationale);
 
 test('an agent has its changes to knowledge, and its decisions', async () => {
   const { task } = await run(alone('counting'));
@@ -109,7 +109,7 @@ test('an agent has its changes to knowledge, and its decisions', async () => {
     'lwwMap last': { k: null },
     'appendLog diary': ['dear'],
   });
-  const { decisions, decided: count, remembered } = await cadre.client.agent('counting');
+  const { decisions, decided: count, remembered } = await cadre.client.agents.read('counting');
   expect(decisions).toMatchObject([{ type: 'learnt', task: task.id, step: 'a' }]);
   expect([count, remembered]).toEqual([1, 1]);
   const log: unknown[] = [];
@@ -120,7 +120,7 @@ test('an agent has its changes to knowledge, and its decisions', async () => {
 test('all decisions can be read from the history, and those since a time', async () => {
   const read = async (since?: number) => {
     const all: unknown[] = [];
-    for await (const decision of cadre.client.agentDecisions(
+    for await (const decision of cadre.client.agents.decisions(
       'counting',
       since === undefined ? {} : { since },
     )) {
@@ -128,7 +128,7 @@ test('all decisions can be read from the history, and those since a time', async
     }
     return all;
   };
-  expect(await read()).toEqual((await cadre.client.agent('counting')).decisions);
+  expect(await read()).toEqual((await cadre.client.agents.read('counting')).decisions);
   expect(await read(Date.now() * 2)).toEqual([]);
 });
 
@@ -180,7 +180,7 @@ test('a vote is published with its term, and voters cannot write', async () => {
   const { task } = await run({
     steps: [{ id: 'v', vote: { agents: ['yes', 'yes'] }, instruction: 'vote' }],
   });
-  const { crdts } = await cadre.client.knowledge('yes');
+  const { crdts } = await cadre.client.knowledge.read('yes');
   const votes = crdts.find(({ name }) => name === 'votes');
   expect(votes?.entries).toMatchObject([
     { key: `${task.id}/v`, value: { choice: 'yes', by: 'quorum', term: 1 }, term: 1, by: 'yes' },

@@ -107,7 +107,7 @@ test('a budget that is too small for planning ends the task before any call, wit
 });
 
 test('while the breaker of the model is open, the agents without a model do the work', async () => {
-  await cadre.client.operateBreaker(MODEL, 'isolate', 'maintenance');
+  await cadre.client.breakers.operate(MODEL, 'isolate', { note: 'maintenance' });
   const plannedBy = ({ events }: Run): string | undefined => ofType(events, 'planned')[0]?.by;
   let ran = await run(teamScript());
   // A worker whose own calls succeed learns about the breaker within seconds.

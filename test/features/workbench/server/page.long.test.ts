@@ -547,7 +547,7 @@ browserTest('the team view resets a breaker, and shows budgets and conflicts of 
   laptop.knowledge.multiValueRegister('status').assign('closed');
   // The agent's replica appears a moment after its first task.
   await until(async () => (await cadre.client.agents.list()).some(({ agent: name }) => name === 'learner'));
-  await cadre.client.exchange(laptop, { agent: 'learner' });
+  await cadre.client.knowledge.exchange(laptop, { agent: 'learner' });
   const page = await open(server.link());
   await page.getByRole('link', { name: 'Team' }).click();
   const section = (name: string) => page.getByRole('region', { name });
