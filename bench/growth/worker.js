@@ -1,7 +1,7 @@
 // A worker of a cadre with the given number of agents.
-const { CadreWorker, FileArtifactStore, artifactsFolder } = require('../../dist/workers');
+const { CadreWorker, openArtifacts } = require('../../dist/workers');
 const { serve } = require('../peers/serve');
 const { createTeam } = require('./team');
 
-const artifacts = new FileArtifactStore(artifactsFolder());
+const artifacts = openArtifacts();
 void serve(({ connection, agents }) => CadreWorker.create({ ...createTeam(agents), connection, artifacts }));

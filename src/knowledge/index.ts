@@ -2,7 +2,6 @@
  * The package entry point `cadre/knowledge`: replicas of a cadre's knowledge for any process. Needs neither
  * Temporal nor Node.
  */
-export { CLOCK_AHEAD_MAXIMUM, MAX_ENTRIES } from '../core/crdt/replica';
 export type { Operation, ReplicaJson } from '../core/crdt/replica';
 export type { ContextJson, KnowledgeJson } from '../core/crdt/knowledge-json';
 export type { VersionVector } from '../core/crdt/causal-context';

@@ -2,12 +2,10 @@
 import './checks/check-sdk';
 export { CadreWorker } from '../assembly/cadre-worker';
 export type { CadreWorkerOptions } from './worker-options';
-export { MAIN } from '../core/naming/names';
 export { type LoadedConfig, importConfig, loadConfig } from '../assembly/config';
 export { embeddedAgents } from '../features/research/worker/agents';
 export { person } from '../activities/questions/person';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';
-export { artifactsFolder, ledgerFile } from '../storage/folders';
 export { openArtifacts } from '../storage/open-artifacts';
 export {
   S3ArtifactStore,

@@ -23,10 +23,4 @@ export type {
   CompensationContext,
   SagaCompensation,
   SagaStep,
-  /** @deprecated Use `SagaCompensation`. */
-  SagaCompensation as OwnCompensation,
-  /** @deprecated Use `SagaStep`. */
-  SagaStep as OwnStep,
-  /** @deprecated Use `CompensationContext`. */
-  CompensationContext as OwnUndo,
 } from './saga/saga-step';

@@ -1,5 +1,6 @@
 // Unit tests of replicas outside Temporal that exchange JSON.
-import { CLOCK_AHEAD_MAXIMUM, type KnowledgeJson, Replica } from '../../src/knowledge';
+import { CLOCK_AHEAD_MAXIMUM } from '../../src/core/crdt/replica';
+import { type KnowledgeJson, Replica } from '../../src/knowledge';
 
 const T = 1_700_000_000_000;
 

@@ -44,11 +44,8 @@ import { parseRowId } from '../../core/task/rows';
 import { withoutMappedUsage } from '../../core/task/usage';
 import type { Mapped } from '../../core/delegation/types';
 
-/** Programs that were written for version 0.1.0 know only these values of `by`. */
-type ReleasedKey = Exclude<CostKey, 'task' | 'tenant'>;
-
 /** Cost of a cadre's model calls. */
-export interface CadreCost<By extends CostKey = ReleasedKey> {
+export interface CadreCost<By extends CostKey = CostKey> {
   readonly by: By;
   /** Start of the period in ms since 1970. Absent: all tasks that the server still has. */
   readonly since?: number;
@@ -97,7 +94,7 @@ export async function readCost(
   client: Client,
   cadre: string,
   { by = 'agent', since }: CostOptions = {},
-): Promise<CadreCost<CostKey>> {
+): Promise<CadreCost> {
   const runs = listExecutions(client, { query: costQuery(cadre, since) });
   if (since === undefined) return sumUsage(await readCadreUsage(client, runs), { by });
 
@@ -196,8 +193,8 @@ export async function readCadreUsage(
 
 export function sumUsage(
   { tasks, ...missing }: CadreUsage,
-  options: Pick<CadreCost<CostKey>, 'by' | 'since'>,
-): CadreCost<CostKey> {
+  options: Pick<CadreCost, 'by' | 'since'>,
+): CadreCost {
   const costs = addCosts(tasks, options.by);
   return { ...options, costs, total: totalCost(costs), tasks: tasks.length, ...missing };
 }

@@ -143,7 +143,7 @@ export class ReplicaState {
   /**
    * Merges knowledge from another replica. Returns true if any of it was new. Ignores a part that was made
    * for a replica with more knowledge. Throws ClockAhead, without merging anything, if a time is more than
-   * {@link CLOCK_AHEAD_MAXIMUM} after `now`. Such a write would win over all others until that time.
+   * 24 hours after `now`. Such a write would win over all others until that time.
    * Throws InputInvalid, also without merging, if both have different writes with the same dot, unless
    * `refusesConflict` returns false.
    */

@@ -1,7 +1,6 @@
 /** The functions of the page for its charts, and for the reports of rehearsals and of undos by selection. */
 import type { CadreCost } from '../../client/budget/cadre-cost';
 import type { ExecutionStatus } from '../../client/listing/execution-status';
-import type { CostKey } from '../../core/budget/cost';
 import type { ModelUsage } from '../../core/budget/usage';
 import type { AnyAction, BulkReport } from '../bulk/core/bulk';
 import type { Rehearsal } from '../rehearsal/client/rehearsal';
@@ -36,7 +35,7 @@ export interface TeamDays {
   readonly gaps: CostGaps;
 }
 
-export interface ShownCost extends CadreCost<CostKey> {
+export interface ShownCost extends CadreCost {
   readonly gaps: CostGaps;
 }
 
