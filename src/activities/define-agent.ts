@@ -74,7 +74,7 @@ export interface AgentDefinition<Input, Output, Added = unknown> {
   compensation?: CompensationPolicy;
   /**
    * Values that change the behaviour of `act`, such as instructions for a model. A running worker with other
-   * values counts as out of date. `modelAgent` sets them.
+   * values counts as out of date.
    */
   settings?: readonly (string | number | undefined)[];
   /**

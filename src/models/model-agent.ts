@@ -37,7 +37,6 @@ import { markBuiltIn } from '../activities/definition/built-in-mark';
 import { JobTools } from './delegation/job-tools';
 import { readCallRules } from './rules/call-rules';
 import { checkDeclaredRules } from './rules/declared-rules';
-import { listHashedSettings } from './compat/hashed-settings';
 import { POST_NOTE } from './board/post-note';
 import type { WithBoard } from '../activities/board/board';
 
@@ -228,7 +227,6 @@ export function modelAgent<Input, Output>(
     policy: modelPolicy(factory.model, space ? { startToClose: callLimitOf(space), ...policy } : policy),
     resumable: true,
     ...(agents.length === 0 ? {} : { agents }),
-    settings: listHashedSettings(definition, { factory, delegates: [...delegates.keys()], per, space }),
     act: actAsModel,
   });
   const resolvedPolicy = { ...agent.resolvedPolicy, perCall: perCallLimits(policy) };
@@ -283,7 +281,7 @@ function checkBoard(
 
 function warnOfUnused(name: string, definition: Record<string, unknown>): void {
   const owner = `the agent "${name}"`;
-  warnOfIgnored(owner, definition, ['resumable', 'settings'], 'a model agent sets it itself');
+  warnOfIgnored(owner, definition, ['resumable'], 'a model agent sets it itself');
   const unused = MODEL_FIELDS.filter(
     (field) => field !== 'instructions' || typeof definition[field] !== 'function',
   );

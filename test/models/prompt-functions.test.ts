@@ -213,7 +213,6 @@ test('functions and provider options change the hash of the team', () => {
     { providerOptions: { openai: { user: 'a' } } },
   ];
   expect(new Set(changes.map((one) => teamHash([guide(one)]))).size).toBe(changes.length);
-  expect(guide({}).settings).toEqual([MODEL, 'Guide.', undefined, undefined]);
 });
 
 describe('providerOptions', () => {

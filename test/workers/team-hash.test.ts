@@ -21,7 +21,7 @@ import {
 } from '../../src';
 import { resolveConfig } from '../../src/assembly/config';
 import { POLICY_FIELDS } from '../../src/core/attempt/policy';
-import { TEAM_DIGITS, findCommonTeam, isSameTeam } from '../../src/core/team/same-team';
+import { findCommonTeam, hasOtherTeam, isSameTeam } from '../../src/core/team/same-team';
 import { DEFAULT_FILE_TYPES } from '../../src/core/values/stored-file';
 import { researchTeam } from '../../src/entries/research';
 import type { PlannedStep } from '../../src/activities/tasks/step';
@@ -43,18 +43,6 @@ const asked = { name: 'asked', description: 'asks', model: 'ollama/llama3.2', in
 
 test('the hash of a team is the same for equal agents in any order', () => {
   expect(teamHash([clerk, other])).toBe(teamHash([other, defineAgent({ ...definition })]));
-});
-
-test('it matches the hash that earlier versions have stored for the same agents', () => {
-  const any = {
-    '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
-  } as const;
-  // The text of a built-in function does not depend on the compiler.
-  const plain = { name: 'a', description: 'a', input: any, output: any, act: String };
-  expect(isSameTeam(teamHash([defineAgent(plain)]), 'eaafdcf4')).toBe(true);
-  expect(
-    isSameTeam(teamHash([defineAgent({ ...plain, compensate: String as () => void })]), '2ea54389'),
-  ).toBe(true);
 });
 
 test('it changes with the plan of a task', () => {
@@ -86,8 +74,7 @@ test('the identity of a worker contains the hash, which version 0.1.0 lacks', ()
   expect(parseIdentity('7@host/0.1.0+bafffdf2')).toEqual({ pid: 7, host: 'host', build: '0.1.0+bafffdf2' });
 });
 
-/** Returns the digits that identify the team in this and later releases. */
-const identify = (...agents: AnyAgent[]): string => teamHash(agents).slice(0, TEAM_DIGITS);
+const identify = (...agents: AnyAgent[]): string => teamHash(agents);
 const ask = (options: object): AnyAgent => modelAgent({ ...asked, ...options });
 
 describe('after an upgrade', () => {
@@ -108,26 +95,23 @@ describe('after an upgrade', () => {
 
   afterEach(() => jest.restoreAllMocks());
 
-  // The lists have the hashes that builds of 9ef85176, abab908d and f890a82 computed, if they accept the team.
   // Never change a value: users have stored such hashes.
-  describe.each<[string, string, string[]]>([
-    ['plain agents and a plan', 'd5cabc43fa', ['7290de0e', '7290de0e', '7290de0e']],
-    ['a model agent with tools', '04ebf8f220', ['bf6dca07', '50fd431d', '8c679083']],
-    ['an agent of the AI SDK', '0fef258407', ['b0394978', '88e26eef', '91b91a6d']],
-    ['a program', 'a3d5ba7230', ['f35b65cd', 'f35b65cd', 'f35b65cd']],
-    ['the research team', '09285f72b0', ['0fb95220', '5bec33a4', '750839d2']],
-    ['the research team with a model', 'db869ec083', ['b2482d37', '59f0b40f', '6ecce954']],
-    ['the added planner', '670666448d', ['b39e4394', 'f8ed1441', '05663d3b']],
-    ['delegates and a file', '0d05cbc04e', ['fee89448', 'a0baba7f']],
-    ['a workspace, memory and undo', '34b7569dc3', ['76ac98e9']],
-  ])('the hash of %s', (name, current, earlier) => {
-    test('is the same, and matches those of earlier releases', () => {
-      const hash = hashTeam(name);
-      expect(hash.slice(0, TEAM_DIGITS)).toBe(current);
-      expect(earlier.filter((one) => !isSameTeam(one, hash))).toEqual([]);
+  describe.each<[string, string]>([
+    ['plain agents and a plan', 'd5cabc43fa'],
+    ['a model agent with tools', '04ebf8f220'],
+    ['an agent of the AI SDK', '0fef258407'],
+    ['a program', 'a3d5ba7230'],
+    ['the research team', '09285f72b0'],
+    ['the research team with a model', 'db869ec083'],
+    ['the added planner', '670666448d'],
+    ['delegates and a file', '0d05cbc04e'],
+    ['a workspace, memory and undo', '34b7569dc3'],
+  ])('the hash of %s', (name, current) => {
+    test('is the same', () => {
+      expect(hashTeam(name)).toBe(current);
     });
 
-    test("does not depend on Cadre's source text, also for earlier releases", () => {
+    test("does not depend on Cadre's source text", () => {
       const before = hashTeam(name);
       const written = readFileSync(FIXTURE, 'utf8');
       const toString = Reflect.get(Function.prototype, 'toString');
@@ -145,7 +129,7 @@ describe('after an upgrade', () => {
       types.push('image/heic');
       const hash = hashTeam(name);
       types.pop();
-      expect(hash.slice(0, TEAM_DIGITS)).toBe(current);
+      expect(hash).toBe(current);
     });
   });
 
@@ -165,24 +149,29 @@ describe('after an upgrade', () => {
     }
   });
 
-  test('a changed team does not match the hash of an earlier release', () => {
-    expect(isSameTeam(hashTeam('a program'), '7290de0e')).toBe(false);
+  test('the further digits of a hash that 0.7.0 has stored do not count', () => {
+    const stored = ['d5cabc43fa7290de'];
+    expect(hasOtherTeam(stored, hashTeam('plain agents and a plan'))).toBe(false);
+    expect(hasOtherTeam(stored, hashTeam('a program'))).toBe(true);
   });
 
-  test('teams that only earlier releases cannot tell apart are different', () => {
-    expect(isSameTeam(teamHash([ask({ maxSteps: 3 })]), teamHash([ask({ maxSteps: 4 })]))).toBe(false);
+  test('a stored hash of 8 digits is of an unknown team, unless the source files differ', () => {
+    const hash = hashTeam('plain agents and a plan');
+    const hashes = [hash, `${hash}.live.1`, `${hash}.live.2`];
+    expect(hashes.map((one) => hasOtherTeam(['7290de0e.live.1'], one))).toEqual([undefined, undefined, true]);
+    expect(hasOtherTeam(['7290de0e', hashTeam('a program')], hash)).toBe(true);
   });
 
   test('source files count if both hashes have them', () => {
     const hash = hashTeam('plain agents and a plan');
     const others = [hash, `${hash}.live.1`, `${hash}.live.2`, `${hash}.replay.1`];
-    expect(others.map((one) => isSameTeam('7290de0e.live.1', one))).toEqual([true, true, false, false]);
+    expect(others.map((one) => isSameTeam(`${hash}.live.1`, one))).toEqual([true, true, false, false]);
   });
 
-  test('old and new workers of one team have the new hash in common', () => {
+  test('workers have a common team only if all have the same hash', () => {
     const hash = hashTeam('plain agents and a plan');
-    const lists = [['7290de0e', hash], ['7290de0e'], ['bf6dca07', hash], [hash, undefined], []];
-    expect(lists.map(findCommonTeam)).toEqual([hash, '7290de0e', undefined, undefined, undefined]);
+    const lists = [[hash, hash], [hashTeam('a program'), hash], [hash, undefined], []];
+    expect(lists.map(findCommonTeam)).toEqual([hash, undefined, undefined, undefined]);
   });
 });
 

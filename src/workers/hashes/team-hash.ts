@@ -3,10 +3,9 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { wholeTeam } from '../../activities/delegation/whole-team';
 import { isToolAgent } from '../../activities/definition/model-agent-mark';
 import type { Task } from '../../activities/tasks/define-task';
-import { EARLIER_DIGITS, TEAM_DIGITS } from '../../core/team/same-team';
+import { TEAM_DIGITS } from '../../core/team/same-team';
 import { digest } from '../../util/digest';
 import { hashDefinition } from './definition-hash';
-import { listEarlierHashes } from '../compat/earlier-hashes';
 
 /**
  * Returns the hex digits that identify a team, for `isSameTeam`. They cover what the user wrote in the definitions of
@@ -19,8 +18,7 @@ export function teamHash(agents: readonly AnyAgent[], tasks: readonly Task[] = [
       .map((agent) => `agent ${agent.name} true ${hashDefinition(agent)}`),
     ...tasks.map((task) => `task ${task.name} ${hashDefinition(task)}`),
   ];
-  const earlier = listEarlierHashes(agents, tasks).map((hash) => hash.slice(0, EARLIER_DIGITS));
-  return digest(members.sort().join('\n'), TEAM_DIGITS) + [...new Set(earlier)].join('');
+  return digest(members.sort().join('\n'), TEAM_DIGITS);
 }
 
 /** The step of a tool is covered by the tool's agent, and every team can ask a person. */

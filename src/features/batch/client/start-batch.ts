@@ -29,7 +29,7 @@ import { updateRows } from './update-rows';
 import { scopeOf } from '../../../core/task/task-scope';
 import { Upload } from '../../../storage/copies/upload';
 import { AT_ONCE, resolveAtOnce } from '../../../core/task/rows';
-import { findCommonTeam, isSameTeam } from '../../../core/team/same-team';
+import { findCommonTeam, hasOtherTeam } from '../../../core/team/same-team';
 import { givenRanges } from './given-rows';
 
 /** The caller's part in the start of a batch. */
@@ -242,8 +242,7 @@ function describeStart(
   options: BatchOptions,
   team: string | undefined,
 ): Omit<BatchStart, 'outdated'> {
-  const agentsChanged =
-    team === undefined ? undefined : known?.input.teams?.some((one) => !isSameTeam(one, team));
+  const agentsChanged = hasOtherTeam(known?.input.teams, team);
   const limit = options.limit === undefined ? undefined : input.pause?.limit;
   return {
     id,

@@ -14,7 +14,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { livePollers, parseIdentity } from '../../../client/deployment/queue';
 import { judgeBatches } from './judge-batches';
 import { readEvaluation } from './read-evaluation';
-import { isSameTeam } from '../../../core/team/same-team';
+import { hasOtherTeam } from '../../../core/team/same-team';
 
 /** `team`: the hash of the agents and tasks. The CLI appends a dot and the hash of their source files. */
 export async function findEvaluation(
@@ -33,7 +33,7 @@ export async function findEvaluation(
   const last = await index.byName(name);
   const found = { ...given, id: `${options.task}-eval-${randomBytes(4).toString('hex')}`, names: [name] };
   if (last === undefined || (await readEvaluation(client, last.id)) !== undefined) return found;
-  const isChanged = hasOtherTeam(last, team);
+  const isChanged = hasOtherTeam(last.input.teams, team);
   if (isChanged === false) return { ...found, id: last.id, known: last };
   // Its remaining rows would run with the new agents, and cost money.
   for (const id of isChanged ? [last.id, ...(await judgeBatches(client, last.id))] : [])
@@ -54,15 +54,9 @@ function checkSame(
   const difference = [
     workKey(input) !== workKey(options) && 'another task, context or tenant',
     (input.updated !== undefined || givenRanges(input) !== givenRanges(given.rows)) && 'other rows',
-    hasOtherTeam(known, team) === true && 'other agents, models, tasks or source files',
+    hasOtherTeam(input.teams, team) === true && 'other agents, models, tasks or source files',
   ].find(Boolean);
   if (difference) throw new CadreError('TaskExists', `The evaluation "${id}" has run with ${difference}`);
-}
-
-/** Returns undefined if that is unknown. */
-function hasOtherTeam({ input: { teams } }: KnownBatch, team: string | undefined): boolean | undefined {
-  if (team === undefined || teams === undefined) return undefined;
-  return teams.some((one) => !isSameTeam(one, team));
 }
 
 /** Returns the running workers, with the hashes of their agents and tasks. */

@@ -8,8 +8,6 @@ import { step } from '../../../../src/activities/tasks/step';
 import { runEvaluation } from '../../../../src/features/evaluation/client/evaluate';
 import type { EvaluationOptions } from '../../../../src/features/evaluation/client/evaluation-options';
 import type { ScorerInput } from '../../../../src/features/evaluation/core/judge-task';
-import { wholeTeam } from '../../../../src/activities/delegation/whole-team';
-import { listEarlierHashes } from '../../../../src/workers/compat/earlier-hashes';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
@@ -179,15 +177,12 @@ test.each(['two', undefined])(
   },
 );
 
-test('an evaluation that an earlier release began continues, and pays for no row again', async () => {
-  const [earlier] = listEarlierHashes(wholeTeam([upper, grader, asker], [task]), [task]);
-  await expect(evaluateAs(`${earlier}.live.1`, 'old new', { budget: { calls: 1 } })).rejects.toMatchObject({
+test('an evaluation with a hash of 8 digits continues by its id, and pays for no row again', async () => {
+  const id = 'earlier-hash';
+  await expect(evaluateAs('7290de0e.live.1', 'old new', { id, budget: { calls: 1 } })).rejects.toMatchObject({
     type: 'BudgetReached',
   });
-  const { id } = await evaluate('old new');
-  const starts = jest.fn();
-  await runEvaluation(cadre.client, optionsOf('old new', { id }), { starts, ignored() {} });
-  expect(starts).toHaveBeenCalledWith(expect.objectContaining({ agentsChanged: false }));
+  expect(await evaluate('old new', { id })).toMatchObject({ id, score: 1 });
   expect(paid).toEqual(['old', 'new']);
 });
 
