@@ -10,7 +10,6 @@ import { type Role, type UntrustedOutputs, describeChoices } from './role';
 import { countOf } from '../../core/text/count-of';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOfSplitBallots } from './warn-of-ballots';
-import { refusesInput } from '../compat/strict-arbiter';
 
 type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
 
@@ -33,10 +32,10 @@ export function arbitrateActivity(
 
 async function makeArbitersInput(
   { rule: _rule, view: _view, voted, ...request }: ArbitrateRequest,
-  { agents, artifacts }: LeaderDependencies,
+  { artifacts }: LeaderDependencies,
 ): Promise<unknown> {
   const ballots = sortBallots(request).map(({ countsAs: _countsAs, ...ballot }) => ballot);
-  if (voted === undefined || refusesInput(agents.get('arbiter'))) return { ...request, ballots };
+  if (voted === undefined) return { ...request, ballots };
   return { ...request, ballots, input: await loadInput(voted, artifacts) };
 }
 

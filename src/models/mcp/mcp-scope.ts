@@ -4,7 +4,6 @@ import { CadreError } from '../../core/errors/failures';
 import { orAborted } from '../../core/time/or-aborted';
 import { type TaskScope, scopeFields } from '../../core/task/task-scope';
 import { AUTH_PROVIDERS, type McpAddress, type McpServer, isAuthProvider } from './mcp-server';
-import { callWithOrWithoutScope, takesScope } from '../compat/mcp-headers';
 import { mayReadArguments } from './may-read-arguments';
 
 /**
@@ -12,7 +11,7 @@ import { mayReadArguments } from './may-read-arguments';
  * credentials, because a connection that all users share has an empty scope.
  */
 export function dependsOnScope(server: McpServer): boolean {
-  return 'url' in server && (takesScope(server.headers) || mayReadArguments(server.authProvider));
+  return 'url' in server && (mayReadArguments(server.headers) || mayReadArguments(server.authProvider));
 }
 
 /** Returns the headers for `scope`. */
@@ -20,7 +19,7 @@ export async function loadHeaders(
   { headers }: McpAddress,
   scope: TaskScope,
 ): Promise<Readonly<Record<string, string>>> {
-  return headers === undefined ? {} : callWithOrWithoutScope(headers, scope);
+  return headers === undefined ? {} : headers(scopeFields(scope));
 }
 
 /** Returns the auth provider for `scope`. Throws ConfigInvalid if the server's function returns none. */

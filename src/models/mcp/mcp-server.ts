@@ -65,10 +65,9 @@ export interface McpAddress extends CommonFields {
    * @example
    * headers: async ({ context }) => ({ Authorization: `Bearer ${await loadToken(context.user.id)}` })
    */
-  readonly headers?:
-    | ((scope: ScopeFields) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>)
-    // Functions of earlier releases can have an optional parameter of another type.
-    | (() => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>);
+  readonly headers?: (
+    scope: ScopeFields,
+  ) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
   /**
    * Supplies and renews the tokens of a server that needs OAuth. Tokens are treated as secrets. If the server
    * needs an interactive login, the step fails with ConfigInvalid. A function returns the provider for the

@@ -477,15 +477,6 @@ describe('deciding a vote', () => {
     expect(await end('arbitrate', required, { agents })).toMatchObject({ type: 'VoteUndecided' });
   });
 
-  test('gives no `input` to an arbiter whose strict schema lacks it', async () => {
-    const asked = { ...request(undefined, 'a', 'b'), goal: 'a goal' };
-    const input = z.strictObject(Object.fromEntries(Object.keys(asked).map((field) => [field, z.any()])));
-    const agents = [{ ...agent('arbiter', () => ({ choice: 'b' })), input }];
-    const voted = { goal: 'a goal', instruction: 'vote', input: 'Which?', outputs: {} };
-    const outcome = await end('arbitrate', { ...asked, voted }, { agents });
-    expect(outcome).toMatchObject({ choice: 'b', by: 'arbiter' });
-  });
-
   test('with no ballots fails for good, unless an arbiter decides', async () => {
     expect(await end('arbitrate', request(undefined))).toMatchObject({
       type: 'VoteUndecided',

@@ -147,6 +147,7 @@ test.each([
   ['{ async headers() {} }.headers', false],
   ['scope => f()', true],
   ['(...all) => f()', true],
+  ['(scope = GUEST) => f(scope)', true],
   ['({ tenant } = f()) => ({})', true],
   ['function () { return f.apply(this, arguments); }', true],
   ['((...all) => f(...all)).bind(null)', true],
@@ -154,24 +155,6 @@ test.each([
 ])('the function %s may depend on the user: %s', (source, expected) => {
   const options = { headers: runInThisContext(`(${source})`) as typeof headers };
   expect(dependsOnScope(address(options))).toBe(expected);
-});
-
-const withDefault = (token = 'canary-team') => ({ Authorization: `Bearer ${token}` });
-
-// These functions also test the type of `headers`, which had no parameter in earlier releases.
-test.each<[string, Partial<McpAddress>]>([
-  ['a default value', { headers: withDefault }],
-  [
-    'an optional text',
-    { headers: (token?: string) => ({ Authorization: `Bearer ${token ?? 'canary-team'}` }) },
-  ],
-  [
-    'an optional value',
-    { headers: async (value?: string) => ({ Authorization: value ?? 'Bearer canary-team' }) },
-  ],
-  ['a default value in a bound function', { headers: withDefault.bind(null) }],
-])('`headers` of an earlier release keeps working with %s', async (_name, options) => {
-  expect(await readMail(options, scopeOf('ada'))).toBe('only_team: mail of team');
 });
 
 test('a function that changes its argument does not change the user of the connection', async () => {
