@@ -40,9 +40,8 @@ async function translateState(ids: AnswerIds, page: PageState): Promise<PageStat
 async function translateChunk(ids: AnswerIds, chunk: Chunk): Promise<Chunk> {
   if (chunk.type === PROTOCOL)
     return toChunk(await translateEvent(ids, Reflect.get(chunk, 'event') as PageEvent));
-  const field = chunk.type === 'start' ? 'messageId' : chunk.type === 'notices' ? 'running' : undefined;
-  const turn: unknown = field && Reflect.get(chunk, field);
-  return field && typeof turn === 'string' ? { ...chunk, [field]: await ids.read(turn) } : chunk;
+  const turn: unknown = chunk.type === 'start' && Reflect.get(chunk, 'messageId');
+  return typeof turn === 'string' ? ({ ...chunk, messageId: await ids.read(turn) } as Chunk) : chunk;
 }
 
 async function translateEvent(ids: AnswerIds, event: PageEvent): Promise<PageEvent> {

@@ -74,7 +74,6 @@ export function readAction(asked: ChatRequest): ChatIntent['action'] {
     case 'resume':
     case 'reconnect':
     case 'regenerateNotice':
-    case 'jobs':
     case 'file':
       return 'read';
     default:

@@ -44,7 +44,6 @@ import { Refusal } from './refusal';
 import { continueAnswer, reconnect } from './continue-answer';
 import { type SentMessage, sendMessage } from './send-message';
 import { resumeWithoutPosition, sendWithoutPosition } from './without-position';
-import { streamJobs } from './compat/jobs-stream';
 
 /** Options of `chatHandler`. Write `ChatHandlerOptions<ChatAuthorize>` if your `authorize` returns a `Response`. */
 export interface ChatHandlerOptions<Authorize extends ChatAuthorize = PlainAuthorize> extends AnswerOptions {
@@ -238,7 +237,6 @@ export function createChatHandler(
     }
     // A notice has no message to answer again, so the page gets back what it has removed.
     if (asked.type === 'regenerateNotice') return withMoreSignal(reader, () => [OUTDATED], 'edit');
-    if (asked.type === 'jobs') return (signal) => streamJobs(reader, signal);
     if (asked.type === 'jobApproval') return answerJob(reader, asked.approval);
     if (asked.type === 'continuation')
       return withMoreSignal(reader, await continueAnswer(reader, asked), 'other');

@@ -24,7 +24,7 @@ export type ChatRequest = {
   /** Present if the page only asks whether this request was accepted. */
   readonly check?: 'first' | 'last';
 } & (
-  | { readonly type: 'resume' | 'stop' | 'jobs' | 'regenerateNotice' }
+  | { readonly type: 'resume' | 'stop' | 'regenerateNotice' }
   | { readonly type: 'jobApproval'; readonly approval: NonNullable<Continuation['approval']> }
   | ({ readonly type: 'file' } & FileAddress)
   | (Omit<UserMessage, 'files'> &
@@ -58,8 +58,6 @@ export async function readChatRequest(
 ): Promise<ChatRequest> {
   const file = files && request.method === 'GET' && parseFilePath(new URL(request.url).pathname);
   if (file) return { type: 'file', chatId: decodeChatId(file.chat), turn: file.turn, index: file.index };
-  const [, followed] = /\/([^/]+)\/jobs$/.exec(new URL(request.url).pathname) ?? [];
-  if (request.method === 'GET' && followed) return { type: 'jobs', chatId: decodeChatId(followed) };
   if (request.method === 'GET' || request.method === 'DELETE') {
     const header = request.headers.get(PROTOCOL);
     const query = new URLSearchParams(
@@ -182,8 +180,6 @@ function checkId(value: unknown, field: string): string {
 }
 
 function readShownWait(message: unknown): WaitReason | null {
-  // Pages of earlier releases send only this field.
-  if (valueAt(message, ['metadata', 'waitsForOperator']) === true) return 'operator';
   const reason = valueAt(message, ['metadata', 'waitsFor']);
   return isWaitReason(reason) ? reason : null;
 }

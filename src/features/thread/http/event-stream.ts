@@ -10,9 +10,6 @@ export function toChunk(event: PageEvent): Chunk & { readonly event: PageEvent }
   return { type: PROTOCOL, event };
 }
 
-/** Tells the transport of 0.3.0 that the thread has jobs. It is sent as a comment, which other transports ignore. */
-export const JOBS_SIGNAL: Chunk = { type: 'jobs-signal' };
-
 /** Yields batches of chunks. `signal` aborts when the connection closes. */
 export type ChunkSource = (signal: AbortSignal) => AsyncIterable<Chunk[]> | Iterable<Chunk[]>;
 
@@ -73,5 +70,5 @@ export function eventStream(
 
 function formatChunk(chunk: object): string {
   if (Reflect.get(chunk, 'type') === PROTOCOL) return `: ${PROTOCOL} ${JSON.stringify(chunk)}\n`;
-  return chunk === JOBS_SIGNAL ? ': jobs\n\n' : `data: ${JSON.stringify(chunk)}\n\n`;
+  return `data: ${JSON.stringify(chunk)}\n\n`;
 }

@@ -5,7 +5,7 @@ import type { PageState } from '../transport/protocol';
 import { recordedAnswer, streamAnswer } from './answer-stream';
 import { listOpenQuestions } from './approvals';
 import { comparePage } from './compare-page';
-import { type Chunk, type ChunkSource, JOBS_SIGNAL, toChunk } from './event-stream';
+import { type Chunk, type ChunkSource, toChunk } from './event-stream';
 import { passHiddenTurns } from './send-message';
 
 /** Range of the interval in ms between two reads. It grows while nothing changes. */
@@ -40,7 +40,7 @@ export async function* watchThread(
   const sent = { thread: '', jobs: '' };
   for (let wait: number = POLL_INTERVALS[0]; ; wait = Math.min(1.2 * wait, POLL_INTERVALS[1])) {
     // The end of a job becomes a turn, so the jobs are read first.
-    const { jobs, state } = await watch.read();
+    const { jobs, pending } = await watch.read();
     const { turns, messages } = await reader.thread.open(1);
     const [first] = turns;
     const asked =
@@ -51,7 +51,7 @@ export async function* watchThread(
     };
     if (now.jobs !== sent.jobs) yield [toChunk({ type: 'jobs', jobs })];
     if (now.thread !== sent.thread) yield [toChunk((await comparePage(reader, page)).event)];
-    if (state.pending === 0 && turns.length <= 1) return yield [toChunk({ type: 'end' })];
+    if (pending === 0 && turns.length <= 1) return yield [toChunk({ type: 'end' })];
     if (now.thread !== sent.thread || now.jobs !== sent.jobs) wait = POLL_INTERVALS[0];
     Object.assign(sent, now);
     await delay(wait, undefined, { signal });
@@ -65,6 +65,8 @@ export function withMoreSignal(
   cause: 'resume' | 'edit' | 'other',
 ): ChunkSource {
   const { thread, page } = reader;
+  // Only `cadre/chat` can watch a thread.
+  if (page === undefined) return source;
   async function hasOtherMessages(turn: unknown): Promise<boolean> {
     if (page?.position === undefined || turn === undefined) return false;
     if (typeof turn === 'string' && (await thread.endsWithMessageOf(turn))) return false;
@@ -75,7 +77,7 @@ export function withMoreSignal(
   }
   async function check(turn: unknown): Promise<Chunk[]> {
     const news = await Promise.all([hasJobNews(reader, turn, cause === 'edit'), hasOtherMessages(turn)]);
-    return news.includes(true) ? [page ? toChunk({ type: 'more' }) : JOBS_SIGNAL] : [];
+    return news.includes(true) ? [toChunk({ type: 'more' })] : [];
   }
   return async function* (signal) {
     let turn: unknown;

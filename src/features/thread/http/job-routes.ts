@@ -3,7 +3,6 @@ import type { CadreClient } from '../../../assembly/cadre-client';
 import type { ThreadJob } from '../../../core/thread/job';
 import { isOpenJob } from '../../../core/thread/job-status';
 import { TurnRecords } from '../../../storage/thread/thread-store';
-import { mapConcurrently } from '../../../util/map-concurrently';
 import type { JobState } from '../client/read-jobs';
 import type { Reader } from './answer-stream';
 import { answerApproval } from './approvals';
@@ -16,20 +15,6 @@ export interface JobReader extends Reader {
   readonly client: CadreClient;
 }
 
-interface Activity {
-  readonly jobs: readonly ThreadJob[];
-  /** The unfinished turns that a notice has started. */
-  readonly notices: readonly string[];
-  /** Number of jobs whose notice is still to come. */
-  readonly pending: number;
-  /** Present if a notice's turn runs now. */
-  readonly running: string | undefined;
-  /** True if a job is open, or its notice has no answer yet. */
-  readonly isBusy: boolean;
-}
-
-const READS_AT_ONCE = 16;
-
 /** Reads the open jobs again and again for one connection. */
 export class JobWatch {
   private readonly progress = new Map<string, JobProgress>();
@@ -39,9 +24,12 @@ export class JobWatch {
     private readonly signal: AbortSignal,
   ) {}
 
-  async read(): Promise<{ readonly state: Activity; readonly jobs: ChatJob[] }> {
-    const state = await readState(this.reader);
-    return { state, jobs: await Promise.all(state.jobs.filter(isOpenJob).map((job) => this.describe(job))) };
+  /** `pending`: the number of jobs whose notice is still to come. */
+  async read(): Promise<{ readonly pending: number; readonly jobs: ChatJob[] }> {
+    const states = await this.reader.thread.checkJobs();
+    const open = states.map(({ job }) => job).filter(isOpenJob);
+    const jobs = await Promise.all(open.map((job) => this.describe(job)));
+    return { pending: states.filter(isPending).length, jobs };
   }
 
   private async describe({ id, name, task, status }: ThreadJob): Promise<ChatJob> {
@@ -90,24 +78,4 @@ export async function answerJob(
   if (!(await thread.jobs()).some((job) => job.task === task))
     throw new Refusal(404, 'This chat has no such job.');
   await answerApproval(client.task(task), { hash, step: step.join(':') }, approver, approval);
-}
-
-/** Reads in the order in which an end travels, so that no notice is missed between two reads. */
-async function readState({ thread, client: { artifacts } }: JobReader): Promise<Activity> {
-  const states = await thread.checkJobs();
-  const jobs = states.map(({ job }) => job);
-  if (jobs.length === 0) return { jobs, notices: [], pending: 0, running: undefined, isBusy: false };
-  const turns = (await thread.openTurns()).map(({ id }) => id);
-  const sent = await mapConcurrently(turns, READS_AT_ONCE, (turn) =>
-    new TurnRecords(artifacts, turn).message.read(),
-  );
-  const notices = turns.filter((_turn, index) => sent[index]?.notice !== undefined);
-  const pending = states.filter(isPending).length;
-  return {
-    jobs,
-    notices,
-    pending,
-    running: sent[0]?.notice && turns[0],
-    isBusy: pending + notices.length > 0,
-  };
 }

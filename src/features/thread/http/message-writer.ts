@@ -46,7 +46,7 @@ export interface WriterOptions {
 export interface EarlierCalls {
   /** The call ids of the earlier answers. */
   readonly ids: ReadonlySet<string>;
-  /** Distinguishes the ids of this answer. It is a number, because handlers up to 0.4.0 remove only digits from an id. */
+  /** Distinguishes the ids of this answer. */
   readonly turnNumber: number;
 }
 

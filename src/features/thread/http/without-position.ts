@@ -1,4 +1,4 @@
-/** Serves pages that name no position: `DefaultChatTransport`, the transport of 0.3.0, and a chat that is not followed. */
+/** Serves pages that name no position: `DefaultChatTransport` and a chat that is not followed. */
 import { type Reader, recordedAnswer, streamAnswer } from './answer-stream';
 import { listAsked } from './approvals';
 import { type ChunkSource, toChunk } from './event-stream';

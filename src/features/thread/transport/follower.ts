@@ -185,8 +185,7 @@ export class Follower {
       const began = Date.now();
       for await (const chunk of readChunks(response, connection.signal)) {
         const event = readEvent(chunk);
-        // The handler of an earlier release sends an answer instead.
-        if (connection.signal.aborted || event?.type === 'end' || chunk.type === 'start') return;
+        if (connection.signal.aborted || event?.type === 'end') return;
         if (event?.type === 'jobs') this.options.onJobs?.(event.jobs);
         if (event?.type === 'thread') this.receive(event);
       }

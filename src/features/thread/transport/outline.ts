@@ -26,7 +26,6 @@ export class Outline {
   /** The id of the answer. Undefined until a stream has started. */
   id: string | undefined;
   waitsFor: string | null = null;
-  waitsForOperator = false;
   private readonly parts: Part[];
   private readonly texts = new Map<unknown, Part>();
 
@@ -59,7 +58,6 @@ export class Outline {
 
   add(chunk: Chunk): void {
     const { type, id, messageMetadata = {} } = chunk;
-    this.waitsForOperator = (messageMetadata as Partial<Outline>).waitsForOperator ?? this.waitsForOperator;
     const { waitsFor } = messageMetadata as Partial<Outline>;
     if (waitsFor !== undefined) this.waitsFor = waitsFor;
     if (type === 'start') this.id = String(chunk['messageId']);

@@ -8,7 +8,6 @@ import { type Connection, isOutage, isRefusal, readStatusCode } from './connecti
 export function postOnce(connection: Connection, fields: object, sent: object): () => Promise<Response> {
   let mayBeAccepted = false;
 
-  /** The body has no `messages`, so a handler of 0.3.0 answers with 400, and changes nothing. */
   async function check(isLast: boolean): Promise<Response | undefined> {
     try {
       return await connection.post({ trigger: 'check', messages: undefined, sent, isLast });

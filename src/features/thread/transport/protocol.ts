@@ -47,7 +47,7 @@ export interface ThreadEvent {
   readonly isAsking: boolean;
   /** The messages behind it. */
   readonly waiting: readonly PageMessage[];
-  /** The turn of each waiting message. Handlers up to 0.4.0 do not send it. */
+  /** The turn of each waiting message. */
   readonly waitingTurns?: readonly string[];
   /** The unread turns that have left the thread. `error` is present if a turn could not start. */
   readonly gone: readonly { readonly turn: string; readonly error?: string }[];

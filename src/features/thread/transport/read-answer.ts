@@ -13,8 +13,8 @@ export async function* readAnswer(
   send: () => Promise<Response>,
 ): AsyncGenerator<Chunk, void> {
   const reconnect = (): Promise<Response> => {
-    const { id, waitsFor, waitsForOperator } = outline;
-    const message = { id, role: 'assistant', parts: outline, metadata: { waitsFor, waitsForOperator } };
+    const { id, waitsFor } = outline;
+    const message = { id, role: 'assistant', parts: outline, metadata: { waitsFor } };
     return id === undefined ? send() : connection.post({ trigger: 'reconnect', messages: [message] });
   };
   for (
