@@ -19,7 +19,6 @@ import {
   RETRY_FOLLOWS_SIGNAL,
   ROW_CHANGED_SIGNAL,
   SLOT_GRANTED_SIGNAL,
-  BULK_RETRY_QUERY,
   HOLDER,
   LEAVE_SIGNAL,
   OPERATE_UPDATE,
@@ -51,7 +50,6 @@ export interface TaskReport {
 
 /** Asks a `task` for its state. */
 export const stateQuery = defineQuery<TaskReport>('state');
-export const bulkRetryQuery = defineQuery<true>(BULK_RETRY_QUERY);
 
 /**
  * Answers a step's question: yes or no for an approval, or the answer to its agent's question. Rejected as

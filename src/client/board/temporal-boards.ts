@@ -180,7 +180,7 @@ function explain(error: unknown): unknown {
   if (!(error instanceof QueryNotRegisteredError)) return error;
   return new CadreError(
     'NoWorker',
-    'The task did not answer the query for its board. If a worker of 0.6.0 or earlier still serves the team, upgrade it',
+    'The task did not answer the query for its board. Check the logs of its workers',
     { cause: error },
   );
 }

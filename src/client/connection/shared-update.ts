@@ -36,10 +36,6 @@ const OVERTIME = 1000;
 /** First and longest time in ms between two looks at a run that has not answered. */
 const LOOK_INTERVALS = [250, 1000] as const;
 const LAST_REPLY_WAIT = 50;
-const TICKETLESS_MAXIMUM = 1000;
-
-/** Workflows whose last reply had no ticket, because a worker of an earlier release runs them. */
-const ticketless = new Set<string>();
 
 export interface SharedUpdate {
   readonly workflowType: string;
@@ -81,10 +77,7 @@ class Sending<Reply> {
       const sending = this.trySeats().then((seated) => seated ?? this.sendWithStart(this.ticket));
       const answer = await within(sending, this.update.by + OVERTIME - Date.now(), { ref: false });
       if (answer === LATE) throw this.timedOut();
-      const { ticket, ...reply } = answer;
-      if (ticketless.size >= TICKETLESS_MAXIMUM) ticketless.clear();
-      if (ticket === undefined) ticketless.add(this.workflowId);
-      else ticketless.delete(this.workflowId);
+      const { ticket: _ticket, ...reply } = answer;
       return reply as Reply;
     } catch (error) {
       if (error instanceof WorkflowUpdateFailedError) throw error;
@@ -95,14 +88,12 @@ class Sending<Reply> {
 
   /** Returns undefined if only an update with a separate id can tell the outcome. */
   private async trySeats(): Promise<Ticketed<Reply> | undefined> {
-    if (ticketless.has(this.workflowId)) return undefined;
     for (let retries = 0; ; retries += 1) {
       const seat = await this.chooseSeat();
       // The server has answered this seat, but reports the same position again.
       if (this.taken.has(seat.updateId)) return undefined;
       try {
         const reply = await this.send(seat);
-        if (reply.ticket === undefined) return undefined;
         if (reply.ticket === this.ticket) return reply;
         this.taken.add(seat.updateId);
       } catch (error) {

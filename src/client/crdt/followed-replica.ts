@@ -79,7 +79,7 @@ export class FollowedReplica {
     const asking = client.withDeadline(Date.now() + WORKER_WAIT.timeLimit, () =>
       handle.query<MissedEvents | undefined, [number]>(JOURNAL_QUERY, known.takenAt),
     );
-    // Workers of earlier releases reject this query.
+    // If no worker answers in time, the caller reads the whole run.
     const missed = await asking.catch(() => undefined);
     const projection = missed ? known.continueWith(missed) : undefined;
     return projection && this.makePosition(runId, projection, 1);

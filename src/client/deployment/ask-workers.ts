@@ -50,7 +50,7 @@ async function ask(client: Client, queue: string): Promise<WorkerAnswer> {
     });
     return Array.isArray(names)
       ? { activities: new Set(names as string[]) }
-      : { unknown: 'the workers run Cadre 0.3.0 or earlier' };
+      : { unknown: 'the worker has not listed its activities' };
   } finally {
     await endProbe(client, workflowId);
   }

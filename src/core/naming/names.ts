@@ -225,8 +225,6 @@ export const HOLDER = 'holder';
 
 /** Update with which a person decides about a step or compensation that ran out of attempts. */
 export const RESOLVE_UPDATE = 'resolve';
-/** Query that only workers with bulk retries answer. */
-export const BULK_RETRY_QUERY = 'cadreBulkRetry';
 
 /** Memo with the model usage of an ended task, by agent. */
 export const USAGE_MEMO = 'usage';

@@ -154,7 +154,7 @@ export class HumanInput {
 
   /**
    * Validates an update like {@link checkResolving}, and refuses a bulk retry of an earlier wait. A replay must not
-   * make that check, because workers of 0.3.0 accept such a retry.
+   * make that check, because histories of 0.3.0 can have such a retry.
    */
   validateResolving(candidate: unknown): void {
     const { step, wait } = this.checkResolving(candidate);

@@ -3,7 +3,7 @@ import type { Resume } from '../../core/task/resume-input';
 import type { TaskResult, TaskState } from '../../core/event-log/state';
 import type { TaskInput } from '../../core/task/input';
 import type { HumanInput } from './human-input';
-import { answerUpdate, bulkRetryQuery, dismissUpdate, resolveUpdate, stateQuery } from '../messages';
+import { answerUpdate, dismissUpdate, resolveUpdate, stateQuery } from '../messages';
 import { TaskRun } from './task-run';
 
 /**
@@ -34,7 +34,6 @@ export function handleMessages(state: () => TaskState, humanInput: HumanInput): 
   setHandler(stateQuery, () => ({ historyLength: workflowInfo().historyLength, state: state() }), {
     description: "The task's state, and the length of the history that it was computed from",
   });
-  setHandler(bulkRetryQuery, () => true, { description: 'Confirms that the worker supports `cadre retry`' });
   setHandler(resolveUpdate, (resolving) => humanInput.resolve(resolving), {
     validator: (resolving) => humanInput.validateResolving(resolving),
     description: 'Retries, skips or fails a step or compensation that has run out of attempts',

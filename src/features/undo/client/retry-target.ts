@@ -2,9 +2,7 @@
 import { TaskHandle } from '../../../assembly/task-handle';
 import type { SelectionSource } from '../../../client/listing/select-tasks';
 import { isCadreError } from '../../../core/errors/failures';
-import { resolveCommand } from '../../../core/task/details';
 import { readRunningTask } from './read-running-task';
-import { supportsBulkRetry } from './compat/bulk-retry';
 
 interface RetryClient extends Pick<SelectionSource, 'temporal' | 'artifacts'> {
   readonly cadre: string;
@@ -17,7 +15,7 @@ interface RetryTarget {
 }
 
 interface RetryOutcome {
-  readonly status: 'requested' | 'unneeded' | 'changed' | 'failed';
+  readonly status: 'requested' | 'unneeded' | 'changed';
   readonly message?: string;
   readonly command?: string;
 }
@@ -32,13 +30,6 @@ export async function retryTarget(
   const { temporal, artifacts } = client;
   const obstacle = await findObstacle(client, target);
   if (obstacle !== undefined || wait === undefined) return obstacle ?? { status: 'unneeded' };
-  if (!(await supportsBulkRetry(client, id)))
-    return {
-      status: 'failed',
-      message:
-        'Its worker runs Cadre 0.3.0 or earlier, which could repeat an effect of unknown outcome. Upgrade the worker, or check the step and retry it singly',
-      command: resolveCommand(id, wait.step),
-    };
   try {
     await new TaskHandle(temporal, artifacts, id).retryWait(wait.step, wait.id, note);
     return { status: 'requested' };

@@ -3,7 +3,6 @@
  *
  * 1. A run starts after the newer runs that share a key with it are undone.
  * 2. It also waits for the newer runs of its owner, but not if they have failed, wait for a person or are held.
- * 3. Workers of earlier releases ignore `ownerOnly`. They treat an owner like a key, which is slower but safe.
  */
 import type { RunProgress, RunToUndo } from './selection-undo';
 

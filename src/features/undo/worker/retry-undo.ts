@@ -37,7 +37,7 @@ export async function retryUndo(worker: UndoWorker, run: RunToUndo): Promise<str
     obstacles.add(stays);
     const version = stays === undefined ? undefined : pinnedVersionOf(found);
     if (version === undefined || (await hasWorkers(temporal, found.taskQueue, version)))
-      obstacles.add(await retryTask(worker, found.workflowId));
+      await retryTask(worker, found.workflowId);
     else obstacles.add(`A retry needs a worker of ${version.buildId}`);
   };
   for await (const id of listStranded(temporal, run)) await attempt(id, move);
@@ -47,16 +47,13 @@ export async function retryUndo(worker: UndoWorker, run: RunToUndo): Promise<str
   return [...obstacles].filter(Boolean).join('. ') || undefined;
 }
 
-/** Returns a message if the worker of the task cannot retry. */
-async function retryTask(worker: UndoWorker, id: string): Promise<string | undefined> {
+async function retryTask(worker: UndoWorker, id: string): Promise<void> {
   const { temporal } = worker;
   const { firstRunId = '', waits = [] } = (await readRunningTask(temporal, id)) ?? {};
   for (const { step, id: wait } of waits) {
     if (wait === undefined) continue;
-    const { status, message } = await temporal.withDeadline(Date.now() + ANSWER_TIME_LIMIT, () =>
+    await temporal.withDeadline(Date.now() + ANSWER_TIME_LIMIT, () =>
       retryTarget(worker, { id, firstRunId, wait: { step, id: wait } }, NOTE),
     );
-    if (status === 'failed') return message;
   }
-  return undefined;
 }

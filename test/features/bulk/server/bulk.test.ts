@@ -212,26 +212,6 @@ test('a bulk retry never repeats an effect of unknown outcome, but a single one 
   expect(effectsOf('b1')).toEqual(['charge b1', 'charge b1']);
 });
 
-test('a bulk retry is not sent to a worker of 0.3.0, which would take it as a single one', async () => {
-  await start('ship', 'k', 'k1', 'charge');
-  const { token } = await preview('Retry', 'k', 1);
-  // A real worker of 0.3.0 gives the same answer, because it has no handler for the query.
-  const service = client.temporal.workflowService;
-  const queryWorkflow = service.queryWorkflow.bind(service);
-  jest
-    .spyOn(service, 'queryWorkflow')
-    .mockImplementation((request) => queryWorkflow({ ...request, query: { queryType: 'unknown' } }));
-  const retryWait = jest.spyOn(TaskHandle.prototype, 'retryWait');
-  expect((await client.retry({ tenant: 'k' }, { token })).items).toMatchObject([
-    {
-      status: 'failed',
-      message: expect.stringContaining('0.3.0'),
-      command: expect.stringContaining('cadre saga resolve k1'),
-    },
-  ]);
-  expect(retryWait).not.toHaveBeenCalled();
-});
-
 test('the task refuses a bulk retry if its step has failed again just before the request', async () => {
   const task = await start('ship', 'c', 'c1', 'act');
   const { token } = await preview('Retry', 'c', 1);

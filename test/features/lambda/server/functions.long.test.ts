@@ -14,7 +14,6 @@ import { agent, step } from '../../../support/agents';
 import { until } from '../../../support/cli';
 import { FunctionCadre } from '../../../support/function-cadre';
 import { queryAwake } from '../../../../src/client/deployment/query-awake';
-import { BULK_RETRY_QUERY } from '../../../../src/core/naming/names';
 
 const SOURCE = `
 const agents = [
@@ -197,9 +196,9 @@ test('a sleeping task answers a query, takes its next update, and answers again 
   await until(() => asks(task, 'buy'), 60_000);
   const { hash } = await task.question('buy');
   await emulator.settled();
-  expect(await queryAwake(client.temporal, task.id, BULK_RETRY_QUERY)).toBe(true);
+  expect(await queryAwake(client.temporal, task.id, 'state')).toHaveProperty('historyLength');
   await task.answer('buy', 'yes', { hash });
   expect(await task.result()).toEqual({ buy: 'yes' });
   await emulator.settled();
-  expect(await queryAwake(client.temporal, task.id, BULK_RETRY_QUERY)).toBe(true);
+  expect(await queryAwake(client.temporal, task.id, 'state')).toHaveProperty('historyLength');
 }, 180_000);

@@ -258,6 +258,7 @@ test('the check of the compensations says why it has no answer', async () => {
   expect(await askCurrentWorkers(client.temporal, 'old')).toEqual({ unknown: 'no worker runs' });
   const activities = { default: () => Promise.reject(ApplicationFailure.nonRetryable('no such agent')) };
   const worker = await Worker.create({ connection, taskQueue: 'old', activities });
-  const isOld = async () => JSON.stringify(await askCurrentWorkers(client.temporal, 'old')).includes('0.3.0');
-  await worker.runUntil(until(isOld, LIMIT));
+  const isUnlisted = async () =>
+    JSON.stringify(await askCurrentWorkers(client.temporal, 'old')).includes('has not listed');
+  await worker.runUntil(until(isUnlisted, LIMIT));
 });
