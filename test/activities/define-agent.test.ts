@@ -32,7 +32,7 @@ function refusal(change: Record<string, unknown>): CadreError {
 test('a policy has defaults', () => {
   expect(defineAgent(valid).resolvedPolicy).toEqual({
     startToClose: 120_000,
-    heartbeatTimeout: 5000,
+    heartbeatTimeout: 15_000,
     retry: { maximumAttempts: 3, initialInterval: 1000, backoffCoefficient: 2, maximumInterval: 30_000 },
     defaults: ['heartbeatTimeout'],
     local: false,
@@ -43,7 +43,7 @@ test('a policy may be a copy of the resolved policy of another agent', () => {
   const undone = { ...valid, compensate: () => undefined };
   const { compensation, ...policy } = defineAgent(undone).resolvedPolicy;
   const copy = defineAgent({ ...undone, policy, compensation } as typeof undone);
-  const set = { heartbeatTimeout: 5000, defaults: [] };
+  const set = { heartbeatTimeout: 15_000, defaults: [] };
   expect(copy.resolvedPolicy).toMatchObject({ ...set, compensation: set });
 });
 

@@ -6,7 +6,6 @@ import { z } from 'zod';
 import { type Agent, type StoredFile, defineTask, defineTeam, file, modelAgent, storeFile } from '../../src';
 import { CadreError } from '../../src/core/errors/failures';
 import { findReferences, nameFile } from '../../src/models/file-names/find-files';
-import { NamedRequest } from '../../src/models/file-names/named-request';
 import { listPassableFiles } from '../../src/models/file-names/summary-files';
 import { summarise } from '../../src/models/loop/summary';
 import { openModel } from '../../src/models/providers/providers';
@@ -186,17 +185,6 @@ test('a passed screenshot is stored with its task as the owner', async () => {
   await callAgent(makeDesk([], onePhoto, { others: { shoot } }), 'Go', { artifacts });
   expect(received).toEqual([{ photo }]);
   expect(putOwned).toHaveBeenCalledWith(png(300));
-});
-
-test('a worker of an earlier release runs an approved call with the resolved file', async () => {
-  const desk = makeDesk([dent], onePhoto, { approval: true });
-  await expect(pass({ photo: 'dent.png' }, desk)).rejects.toThrow('May the tool keep run');
-  const asReleased = jest.spyOn(NamedRequest, 'of').mockResolvedValue(undefined);
-  await callAgent(desk, 'Go', { artifacts, answers: { '1.approval': 'yes' } }).finally(() =>
-    asReleased.mockRestore(),
-  );
-  expect(received).toEqual([{ photo: dent }]);
-  expect(model.calls).toHaveLength(2);
 });
 
 test('an agent without a file field gets no names', async () => {

@@ -40,6 +40,12 @@ test('the first piece is written at once, and later ones after the interval or a
   expect(appends).toEqual(['one ', 'two three']);
 });
 
+test('an item that 0.7.0 has stored inside a `discard` is read like one that is stored directly', () => {
+  const item = { type: 'data', name: 'progress', data: 1 };
+  const lines = [{ type: 'discard', item }, item].map((one) => JSON.stringify({ ...source, items: [one] }));
+  expect(lines.map((line) => parseEntry(line)?.items)).toEqual([[item], [item]]);
+});
+
 test('an attempt without output writes nothing', async () => {
   const append = jest.fn();
   await writersOf(append)().end();

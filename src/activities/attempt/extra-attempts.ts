@@ -4,7 +4,7 @@
  *
  * 1. The last attempt ends as a refusal, so the task waits as for a breaker: with a timer, and cancellably.
  * 2. Unlike other refusals, this one counts its attempt. A step that has used all attempts still gets one after a wait.
- * 3. The policy stays the same, so other failures and the workers of earlier releases end the step as before.
+ * 3. The policy stays the same, so other failures end the step as before.
  */
 import type { Envelope } from '../../core/attempt/envelope';
 import type { HandedBack } from '../../core/attempt/handed-back';

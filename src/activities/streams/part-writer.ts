@@ -9,7 +9,6 @@ import {
   type StreamItem,
   type StreamMark,
   type ToolOutcome,
-  formatEntry,
 } from '../../core/streams/entry';
 import { type AnswerContent, answerItems, limitValue, resultItem } from '../../core/streams/items';
 import type { UiPart } from '../../core/streams/ui-part';
@@ -278,7 +277,8 @@ export class PartWriter {
       const { items, buffered, hasEnded } = this;
       this.writtenAt = performance.now();
       this.items = [];
-      if (items.length > 0) this.unsent.push(formatEntry({ ...this.source, time: Date.now(), items }));
+      if (items.length > 0)
+        this.unsent.push(JSON.stringify({ ...this.source, time: Date.now(), items } satisfies StreamEntry));
       if (items.length > 0) this.output?.add(items);
       const isStored = await this.store.append(this.name(), this.unsent);
       if (isStored || hasEnded) {

@@ -42,13 +42,16 @@ export interface RetrySettings<Time = number> {
 const SECOND = 1000;
 const DAY = 24 * 60 * 60 * SECOND;
 
+/** The default heartbeat timeout in ms, which outlasts a stall of 10 s. */
+export const DEFAULT_HEARTBEAT_TIMEOUT = 15 * SECOND;
+
 /**
  * Unit, range and default of each field of {@link TimeLimits} and {@link RetrySettings}. The checks, the
  * durations in saga files and the tests of the JSON schema and the docs use this table.
  */
 export const POLICY_FIELDS = {
   startToClose: { unit: 'ms', range: [1, 30 * DAY], default: 120 * SECOND },
-  heartbeatTimeout: { unit: 'ms', range: [500, DAY / 24], default: 5 * SECOND },
+  heartbeatTimeout: { unit: 'ms', range: [500, DAY / 24], default: DEFAULT_HEARTBEAT_TIMEOUT },
   scheduleToClose: { unit: 'ms', range: [1, 3650 * DAY], default: undefined },
   scheduleToStart: { unit: 'ms', range: [1, 30 * DAY], default: undefined },
   'retry.maximumAttempts': { unit: 'attempts', range: [1, 1000], default: 3 },
@@ -56,12 +59,6 @@ export const POLICY_FIELDS = {
   'retry.backoffCoefficient': { unit: 'factor', range: [1, 10], default: 2 },
   'retry.maximumInterval': { unit: 'ms', range: [1, 30 * DAY], default: 30 * SECOND },
 } as const satisfies Record<keyof TimeLimits | `retry.${keyof RetrySettings}`, PolicyField>;
-
-/**
- * The default heartbeat timeout in ms, which outlasts a stall of 10 s. A resolved policy has 5 s in its field, as
- * earlier versions read it, and names the field in `defaults`.
- */
-export const DEFAULT_HEARTBEAT_TIMEOUT = 15 * SECOND;
 
 /** The default of a model agent in ms. Its steps mostly wait, and Temporal Cloud bills each heartbeat. */
 export const MODEL_HEARTBEAT_TIMEOUT = 31 * SECOND;
@@ -100,7 +97,7 @@ interface PolicyField {
 export interface ResolvedPolicy extends Readonly<TimeLimits> {
   readonly retry: ResolvedRetry;
   /**
-   * Fields that the agent has not set, and whose default is no longer the stored value: `heartbeatTimeout`. Absent
+   * Fields that the agent has not set, and whose default is chosen for each step: `heartbeatTimeout`. Absent
    * in policies that earlier versions stored.
    */
   readonly defaults?: readonly string[];

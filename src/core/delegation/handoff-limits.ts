@@ -4,7 +4,7 @@
  * 1. An agent fails if it asks for more handoffs than its `maxSteps`. That limit is at least 25, and at most 100.
  * 2. Agents that only pass a conversation around are refused much earlier, and must answer.
  * 3. Releases up to 0.5.0 counted each handoff as a level. So these rules apply only in and below a step whose attempt
- *    had `flattensHandoffs`. Only steps near the earlier limit get it, so those releases can continue shorter tasks.
+ *    had `flattensHandoffs`. Only steps near the earlier limit get it.
  */
 import { CadreError } from '../errors/failures';
 import { type TaskState, planStep } from '../event-log/state';
@@ -38,7 +38,7 @@ export function findHandoffLimit(state: TaskState, step: Step): HandoffLimit | u
   const path = listPath(state, step.id);
   const count = path.findIndex((one) => !isHandoff(one));
   const agents = findCircle(step, path);
-  // Only the activity knows `maxSteps`. A worker of 0.6.0 fails at this kind, and would have no limit without it.
+  // Only the activity knows `maxSteps`.
   if (count >= LOWEST_HANDOFF_LIMIT) return { kind: 'exhausted', count, ...(agents && { agents }) };
   return agents && { kind: 'circling', agents };
 }

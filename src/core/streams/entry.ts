@@ -120,18 +120,11 @@ export interface StreamMark {
   readonly isHeld?: true;
 }
 
-/** Readers of earlier releases throw at other types. They ignore a `discard` without an id, so it carries those. */
-const RELEASED_TYPES = new Set(['text', 'reasoning', 'output', 'answer', 'discard', 'result']);
-
-export function formatEntry(entry: StreamEntry): string {
-  const items = entry.items.map((item) => (RELEASED_TYPES.has(item.type) ? item : { type: 'discard', item }));
-  return JSON.stringify({ ...entry, items });
-}
-
 /** Parses a line. Returns undefined for a line that a crash has cut off. */
 export function parseEntry(line: string): StreamEntry | undefined {
   const entry = parseJson(line);
   if (!isRecord(entry) || !Array.isArray(entry['items'])) return undefined;
+  // Releases up to 0.7.0 stored some types of items in the field `item` of a `discard`.
   const items = (entry['items'] as { readonly item?: unknown }[]).map((stored) => stored.item ?? stored);
   return { ...entry, items } as unknown as StreamEntry;
 }

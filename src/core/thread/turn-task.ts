@@ -39,7 +39,7 @@ export interface TurnSettings {
   readonly beforeAccount?: Spent;
 }
 
-/** The input of a turn's task. A worker of an earlier release refuses `turn`, so it cannot take the turn for a goal. */
+/** The input of a turn's task. */
 export interface TurnInput extends TaskInput {
   readonly turn: TurnSettings;
 }

@@ -2,7 +2,7 @@
  * Carries the order of a task's changes into its next execution: a resume, a fork or the retry of a row.
  *
  * The completed steps have saved, but an agent that continues has not. Their order keeps its earlier changes from
- * overwriting those of its delegates. Workers of earlier releases ignore it, so they count no change twice.
+ * overwriting those of its delegates.
  */
 import { callsOf } from '../../delegation/call-tree';
 import { type TaskState, stepState } from '../../event-log/state';

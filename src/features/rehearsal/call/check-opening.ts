@@ -98,9 +98,10 @@ async function withEarlierCalls(
   const { calls } = await readEarlierCalls(remembering, context);
   if (calls === undefined || remembering.isConversation) return messages;
   const announced = announceNextCall(messages);
-  if (replaceQuote(recorded, calls.text, '') === undefined) return announced;
+  const { text, files = [] } = calls;
+  if (text === undefined || replaceQuote(recorded, text, '') === undefined) return announced;
   // Version 0.5.0 recorded the earlier calls as a part of the first message.
-  return withFiles(replaceQuote(announced, '', `${calls.text}\n\n`) ?? announced, calls.files);
+  return withFiles(replaceQuote(announced, '', `${text}\n\n`) ?? announced, files);
 }
 
 /** The task's state does not say that workflow code has made the input. The mark in the recorded message does. */
