@@ -48,7 +48,6 @@ import { undoRoundActivity } from '../features/undo/worker/undo-round';
 import { undoRangeActivity } from '../features/undo/worker/undo-range';
 import { mapActivities } from '../features/map/worker/map-activities';
 import { accountActivities } from '../activities/budget/account-activities';
-import { keepOpenForEarlierWorkers } from '../activities/compat/open-accounts';
 import { ClosedAccounts } from '../storage/closed-accounts';
 import { makeJobAccess } from '../features/job/worker/job-access';
 import type { NoteStore } from '../activities/attempt/attempt-note';
@@ -104,7 +103,7 @@ export function assembleActivities(
     ...activities,
     [PROBE_ACTIVITY]: () => Promise.resolve(names),
     ...(options.letsElectionSleep && { [WAKE_ACTIVITY]: () => Promise.resolve() }),
-    ...keepOpenForEarlierWorkers(accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre))),
+    ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
     ...failWhileClosed(turnActivities(turns), options.storeGate),
     ...turnHookActivities(options, turns, showTurnMessages),

@@ -27,14 +27,12 @@ import {
 } from '../core/budget/account';
 import {
   type AccountActivities,
-  KEEPS_ACCOUNTS_OPEN,
   LOAD_ACCOUNT_ACTIVITY,
   STORE_ACCOUNT_ACTIVITY,
 } from '../core/budget/closed-account';
 import { accountDetails } from '../core/budget/format';
 import { withApplicationFailure } from '../core/errors/failure-info';
 import type { Resume } from '../core/task/resume-input';
-import { workerHasActivity } from './sdk-activator';
 import { sleepOrUntil } from './sleep-or-until';
 import { patched } from './patches';
 import { isHistoryLong } from './history-bound';
@@ -80,12 +78,6 @@ const { [STORE_ACCOUNT_ACTIVITY]: storeAccount } = proxyLocalActivities<AccountA
   retry: { initialInterval: '2 seconds', maximumAttempts: 4 },
 });
 
-/** Returns true if this run stores its state. Earlier versions cannot replay such a run. */
-function storesState(): boolean {
-  const keepsOpen = workerHasActivity(KEEPS_ACCOUNTS_OPEN);
-  return (workflowInfo().unsafe.isReplaying || !keepsOpen) && patched('close-idle-accounts');
-}
-
 /**
  * One run of a budget account. Decides when to end and when to continue as new. `core/budget/account.ts`
  * interprets the messages.
@@ -98,13 +90,13 @@ function storesState(): boolean {
 class BudgetRun {
   private account: AccountState;
   private heard = Date.now();
-  /** Absent if the run is never stored: it is daily, or an earlier version may have to run it. */
+  /** Absent if the run is never stored: it is daily, or its history lacks the patch. */
   private readonly loading: Promise<void> | undefined;
 
   constructor(start: unknown) {
     this.account = withApplicationFailure(() => accountStart(start));
     this.show();
-    if (!isDaily(this.account.account) && storesState())
+    if (!isDaily(this.account.account) && patched('close-idle-accounts'))
       this.loading = CancellationScope.nonCancellable(() => this.load());
   }
 
@@ -123,7 +115,7 @@ class BudgetRun {
     return this.loading?.then(answer) ?? answer();
   }
 
-  /** Does not count as activity. A worker of an earlier version ignores the signal, and its timers must replay. */
+  /** Does not count as activity. Earlier releases ignored the signal, and their timers must replay. */
   async settle(candidate: unknown): Promise<void> {
     const message = readSettlements(candidate);
     if (message === undefined) return;

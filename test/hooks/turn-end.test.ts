@@ -20,6 +20,7 @@ import { modelOfFile } from '../models/scripted';
 import { until } from '../support/cli';
 import { startDevServer } from '../support/dev-server';
 import { Gates } from '../support/gates';
+import { queueEarlierTurn } from '../support/earlier-data';
 
 const PATIENCE = 100_000;
 const model = modelOfFile();
@@ -156,11 +157,8 @@ test('reports failed, cancelled and terminated turns and those of earlier client
   await cancelled.cancel();
   await client.temporal.workflow.getHandle((await leaveAtApproval('ends')).id).terminate();
   await say('ends', 'next');
-  process.env['CADRE_FLAT_CALLS'] = '1';
-  const earlier = await open('ends')
-    .send('earlier')
-    .finally(() => delete process.env['CADRE_FLAT_CALLS']);
-  await earlier.result();
+  const earlier = await queueEarlierTurn(client, 'ends', 'earlier', { agent: 'desk', ...scope });
+  await open('ends').handleOf(earlier).result();
   const events = await called('ends', 5);
   expect(events).toMatchObject(
     ['failed', 'cancelled', 'failed', 'completed', 'completed'].map((status) => ({ status, ...scope })),

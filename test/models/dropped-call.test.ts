@@ -4,8 +4,16 @@ import type { AnyAgent } from '../../src/activities/define-agent';
 import { modelAgent } from '../../src/models/model-agent';
 import type { LoopState } from '../../src/storage/transcript/entries';
 import type { ScriptedReply } from '../../src/testing/scripted-model';
+import { watchDroppedCalls } from '../../src/models/loop/dropped-call';
 import { StepTranscript } from '../../src/models/loop/transcript';
 import { DOWN, attemptsOfEachTest, calling, inOrder } from './transcript/attempts';
+
+type DroppedCalls = { watchDroppedCalls: typeof watchDroppedCalls };
+
+jest.mock('../../src/models/loop/dropped-call', () => {
+  const actual = jest.requireActual<DroppedCalls>('../../src/models/loop/dropped-call');
+  return { ...actual, watchDroppedCalls: jest.fn(actual.watchDroppedCalls) };
+});
 
 const step = attemptsOfEachTest();
 const CALL = '{"name": "book", "arguments": {"city": "Rome"}}';
@@ -22,7 +30,6 @@ beforeEach(() => {
 });
 afterEach(() => {
   opening.mockRestore();
-  delete process.env['CADRE_FLAT_CALLS'];
 });
 
 const book = {
@@ -138,8 +145,12 @@ test('the reminder after commentary names the completed writes', async () => {
 });
 
 test('a conversation that an earlier release could have ended keeps its answer', async () => {
-  process.env['CADRE_FLAT_CALLS'] = '1';
+  // The transcript of such a release has no `droppedCalls`.
+  const earlier = jest.mocked(watchDroppedCalls).mockImplementation(() => undefined);
   expect((await step.run(makeClerk(), inOrder(TAGGED))).output).toBe(TAGGED);
+  earlier.mockImplementation(
+    jest.requireActual<DroppedCalls>('../../src/models/loop/dropped-call').watchDroppedCalls,
+  );
   expect(readState().droppedCalls).toBeUndefined();
   const { output } = await step.run(makeClerk(), inOrder());
   expect([output, step.requests.length, readState().hasDroppedCall]).toEqual([TAGGED, 0, true]);

@@ -2,12 +2,11 @@ import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { CallJournal } from '../../src/storage/calls/call-journal';
 import { linkTarget, ownerFolder, ownerOfAction } from '../../src/storage/owner-folder';
 import { TemporaryFolder } from '../support/temporary-folder';
+import { withFlatCalls } from '../support/earlier-data';
 
 const RUN = '019a0000-0000-7000-8000-000000000001';
 const HEX = '0123456789abcdef';
 const folder = TemporaryFolder.ofEachTest();
-
-afterEach(() => delete process.env['CADRE_FLAT_CALLS']);
 
 test.each([
   [`order/${RUN}/pay/act`, { id: 'order', run: RUN }],
@@ -31,21 +30,16 @@ test('a link can only lead to an inbox or an answer', () => {
   expect(targets).toEqual(['steering/ab', 'steering/ids/ab', undefined]);
 });
 
-test.each([
-  ['1', '', 'calls'],
-  ['', '1', 'tasks'],
-])(
-  'a journal that began with CADRE_FLAT_CALLS="%s" continues with "%s" in %s/',
-  async (first, second, top) => {
-    const store = new FileArtifactStore(folder.path);
-    for (const [index, flat] of [first, second].entries()) {
-      process.env['CADRE_FLAT_CALLS'] = flat;
-      const journal = new CallJournal(store, `order/${RUN}/pay/act`, 'payer');
-      await journal.open();
-      expect(await journal.recall('0')).toEqual(index === 0 ? undefined : { try: 1 });
-      await journal.begin({ call: String(index), kind: 'tool', name: 'pay', try: 1 } as never);
-      await journal.record(String(index), { try: 1 });
-    }
-    expect(await store.removeRecords(top)).toBe(4);
-  },
-);
+test.each(['calls', 'tasks'])('a journal that began in %s/ continues there', async (top) => {
+  const store = new FileArtifactStore(folder.path);
+  async function recordCall(index: number): Promise<void> {
+    const journal = new CallJournal(store, `order/${RUN}/pay/act`, 'payer');
+    await journal.open();
+    expect(await journal.recall('0')).toEqual(index === 0 ? undefined : { try: 1 });
+    await journal.begin({ call: String(index), kind: 'tool', name: 'pay', try: 1 } as never);
+    await journal.record(String(index), { try: 1 });
+  }
+  await (top === 'calls' ? withFlatCalls(() => recordCall(0)) : recordCall(0));
+  await recordCall(1);
+  expect(await store.removeRecords(top)).toBe(4);
+});

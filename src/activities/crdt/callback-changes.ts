@@ -5,14 +5,13 @@
  * 1. A change belongs to each running callback in its async context, so parallel callbacks stay apart, and an outer one
  *    has the changes of the inner ones.
  * 2. A tool changes a branch of the knowledge, which its own record has. Only callbacks inside the tool record that branch.
- * 3. The changes are stored next to the result. Workers of 0.6.0 read the result and ignore them.
+ * 3. The changes are stored next to the result.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Change } from '../../core/task/step-changes';
 import type { Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load, store } from '../../storage/stored-values';
-import { usesEarlierView } from '../compat/earlier-view';
 import { ReplayQueue } from './replay-queue';
 
 /** The methods of `Learning` that records need. That class imports this file. */
@@ -138,8 +137,6 @@ export class CallbackChanges {
     const { changes, recorder } = this;
     this.isApplied = true;
     if (changes.length === 0) return {};
-    // A worker of 0.6.0 would not replay the changes, so two attempts could take different branches.
-    if (usesEarlierView()) return {};
     const users = [...new Set(changes.flatMap(({ change }) => change.user ?? []))];
     // A read records the user's version, so that a later deletion also refuses the replayed changes.
     const reads = users.map((user) => recorder.learning.readUser(user));

@@ -11,12 +11,9 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { ownerFolder, ownerOfRoot } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/records/record-list';
 import { digest } from '../../util/digest';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 
 /** About 12 approvals. The answers of 200 steps then fit into the state of a task. */
 const INLINE_MAXIMUM_BYTES = 2 * 1024;
-/** Workers of earlier releases do not read stored answers, and accept this size in the state. */
-const EARLIER_INLINE_MAXIMUM_BYTES = 64 * 1024;
 
 export interface StepAnswersOptions {
   readonly artifacts: ArtifactStore;
@@ -40,8 +37,7 @@ export class StepAnswers {
 
   /** True if the answers must leave the task's state with the next question. */
   get areLarge(): boolean {
-    const maximum = usesEarlierLayout() ? EARLIER_INLINE_MAXIMUM_BYTES : INLINE_MAXIMUM_BYTES;
-    return jsonBytes(this.options.answers) > maximum;
+    return jsonBytes(this.options.answers) > INLINE_MAXIMUM_BYTES;
   }
 
   findInState(name: string, hash: string): GivenAnswer | undefined {

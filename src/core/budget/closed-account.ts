@@ -3,8 +3,6 @@ import type { AccountState } from './account';
 
 export const LOAD_ACCOUNT_ACTIVITY = 'cadreLoadAccount';
 export const STORE_ACCOUNT_ACTIVITY = 'cadreStoreAccount';
-/** Name of an activity that never runs. A worker registers it while earlier versions also serve the team. */
-export const KEEPS_ACCOUNTS_OPEN = 'cadreKeepsAccountsOpen';
 
 export interface ClosedAccount {
   /** Time of the workflow when it stored the state, in ms since 1970. */

@@ -14,24 +14,11 @@ import { readPrompts } from '../../core/prompts/sent-prompts';
 import { type CallEntry, callIndex } from '../../storage/calls/call-journal';
 import { promptMessage } from '../../storage/transcript/prompt-messages';
 import { THREAD_INSTRUCTIONS } from '../loop/summary';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import type { EarlierTurns, TranscriptMessage } from '../../storage/transcript/entries';
-import { BY_PLACE, type CallFinder, type Opening } from '../loop/call-finder';
+import type { CallFinder, Opening } from '../loop/call-finder';
 import type { TurnHooks } from '../loop/conversation-options';
 import { CALLS_TO_FINISH } from '../loop/last-call';
 import type { ImportedCall } from '../loop/open-step';
-
-/** Workers of earlier releases find a call by its request, which has the earlier prompt. */
-const BY_REQUEST: CallFinder = {
-  ...BY_PLACE,
-  adaptOpening: (opening, messages) => Promise.resolve({ ...opening, messages }),
-  makeKey: (keys, call) => keys.next(call),
-};
-
-/** Returns the finder of a conversation that has nothing to import. */
-export function chooseCallFinder(): CallFinder {
-  return usesEarlierLayout() ? BY_REQUEST : BY_PLACE;
-}
 
 /** Notes the model calls before the entry at `end` as made. The transcript has imported them. */
 export function skipImported({ journal, keys }: OpenedCalls, end: number): void {
@@ -41,7 +28,7 @@ export function skipImported({ journal, keys }: OpenedCalls, end: number): void 
 
 /**
  * Returns undefined if no earlier release has called a model after the entry at `end`, where the transcript ends.
- * During an upgrade, old and new workers take turns. `isOwn`: see `identifyConversation`.
+ * Old and new workers may have taken turns. `isOwn`: see `identifyConversation`.
  */
 export function findImport(
   calls: OpenedCalls,

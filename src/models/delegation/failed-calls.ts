@@ -3,7 +3,6 @@ import type { ModelMessage } from 'ai';
 import { formatAccount, isWhollyUndone } from '../../core/delegation/account';
 import type { Remembering } from '../../core/delegation/types';
 import { type CallStore, openCallStore } from '../../storage/calls/call-places';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { readAccount } from '../../storage/calls/read-account';
 import type { Authored } from '../../core/thread/records';
 import { toMessages } from '../prompts/prompt';
@@ -18,8 +17,7 @@ export async function withFailedCalls(
   store: CallStore,
   isFromUser = false,
 ): Promise<string | ModelMessage[]> {
-  // Workers of earlier versions find a model's call by its request, so that must not change.
-  if (remembering?.failed === undefined || usesEarlierLayout()) return prompt;
+  if (remembering?.failed === undefined) return prompt;
   const account = await readAccount(remembering.failed, openCallStore(store));
   if (isWhollyUndone(account)) return prompt;
   const note = `[An earlier call of you has failed. ${formatAccount(account).join(' ')}]\n\n`;

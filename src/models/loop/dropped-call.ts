@@ -5,7 +5,6 @@
  * 2. A dropped call fails no step, because the work may be complete. If it does not go back, it is used and marked.
  * 3. The decisions follow from the answer and from the state that is stored with its call, so all attempts make the same.
  */
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import type { ModelCalls } from '../call/call-model';
 import { withdrawAnswer } from '../streams/live-answers';
 import { isWriteTool, ownCalls, readUnfinished } from '../tools/provider-tools';
@@ -25,8 +24,6 @@ export const COMPLETED_WRITES = 'Earlier calls of these tools have completed, so
 export function watchDroppedCalls(conversation: Conversing<unknown>): void {
   const { state } = conversation.transcript;
   state.hasDroppedCall = undefined;
-  // A worker of an earlier release would use the first answer, and miss the work after it.
-  if (usesEarlierLayout()) return;
   if (listTools(conversation).length > 0) state.droppedCalls ??= 0;
 }
 
@@ -82,8 +79,8 @@ export function describeRepair(
   end: LoopEnd,
   { problem, text }: { readonly problem: string; readonly text: string },
 ): string {
-  // Workers of earlier releases find a recorded call by its request.
-  if (usesEarlierLayout() || conversation.transcript.step?.isImported) return repairText(problem);
+  // An imported call is found by its request, so the repair keeps its earlier text.
+  if (conversation.transcript.step?.isImported) return repairText(problem);
   const { answer } = end;
   const hasOpenCalls = ownCalls(answer).length > 0 || readUnfinished(answer) !== undefined;
   const hasCutCalls = answer.finishReason === 'length' && hasOpenCalls;

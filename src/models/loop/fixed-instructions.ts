@@ -3,7 +3,6 @@ import { ownerFolder, ownerOfAction } from '../../storage/owner-folder';
 import type { Sources } from '../../storage/transcript/packed';
 import { digest } from '../../util/digest';
 import type { Conversation } from './conversation-options';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 
 /** Shorter instructions cost less in the entry than in a separate record. */
 const LENGTH_MINIMUM = 2048;
@@ -22,7 +21,7 @@ export async function storeFixedInstructions({
   const owner = ownerOfAction(context.idempotencyKey);
   // UTF-8 cannot hold half of an emoji.
   const isStorable = text !== undefined && text.length >= LENGTH_MINIMUM && !/\p{Surrogate}/u.test(text);
-  if (!isStorable || owner === undefined || usesEarlierLayout()) return new Map();
+  if (!isStorable || owner === undefined) return new Map();
   const name = `${turn?.folder ?? ownerFolder(owner)}/instructions/${digest(text, 32)}`;
   const write = async (): Promise<void> => {
     const { artifacts } = context;

@@ -2,7 +2,6 @@
 import type { Role } from '../../activities/election/role';
 import { failureInfo } from '../../core/errors/failure-info';
 import { BROKEN_RULE, ROLE_RULES } from '../../core/prompts/role-texts';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { canRepair } from '../loop/read-answer';
 import type { Conversing } from '../loop/transcript';
 
@@ -14,8 +13,7 @@ export function followRole<Value>(conversation: Opened<Value>, role: Role): Open
   if (settings.output === undefined && role.acceptsText !== true) return conversation;
   return {
     ...conversation,
-    // Workers of earlier releases find a recorded call by its request.
-    system: usesEarlierLayout() ? system : [...system, `${ROLE_RULES} ${role.rules}`],
+    system: [...system, `${ROLE_RULES} ${role.rules}`],
     async read(answer, text, output) {
       const reading = await conversation.read(answer, text, output);
       // After the last repair, the activity's own check fails the agent, as it does for an agent in code.

@@ -5,7 +5,6 @@ import type { UntrustedOutputs } from '../../activities/election/role';
 import { listUntrustedSteps } from '../../core/task/author';
 import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import { isRecord } from '../../core/values/json';
-import { usesEarlierLayout } from '../../storage/compat/earlier-layout';
 import { escapeLabels } from '../../storage/transcript/as-text';
 import { markWithoutGuard, untrusted } from '../../util/untrusted';
 
@@ -14,8 +13,6 @@ export type InputSources = Pick<AgentContext, 'inputFrom'> & KnownAuthors;
 
 /** Returns the facts about the authors of `input` that the task has sent. */
 export function readAuthors(input: unknown, context: AgentContext): KnownAuthors {
-  // Workers of earlier versions find a model's call by its request, so that must not change.
-  if (usesEarlierLayout()) return {};
   const { authors, untrustedOutputs, input: ofStep } = readAttemptState(context);
   // A user's function around the agent has made another input, so it is no longer a model's request.
   const isChanged = ofStep !== undefined && ofStep.parsed !== input;

@@ -20,7 +20,6 @@ import { CadreError } from '../../core/errors/failures';
 import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
 import { ownerFolder, ownerOfAction } from '../owner-folder';
-import { usesEarlierLayout } from '../compat/earlier-layout';
 
 /** The part of a store that holds the records of calls. */
 export type CallStore = Pick<ArtifactStore, 'record' | 'recall'>;
@@ -64,7 +63,7 @@ export function listCallFolders(action: string, agent: string): string[] {
 
 /** Returns the folder for the calls of an action that has none yet. */
 export function chooseCallFolder(action: string, agent: string): string {
-  return listCallFolders(action, agent).at(usesEarlierLayout() ? 0 : -1) as string;
+  return listCallFolders(action, agent).at(-1) as string;
 }
 
 /** Returns the store with which an attempt reads and writes its records. It also finds late results. */

@@ -15,7 +15,6 @@ import { canDelete } from '../owner-folder';
 import { toRecord } from '../records/record-list';
 import { copyFolder, copyRecord, listCopies, recallIntact } from './find-copy';
 import { isCadreError } from '../../core/errors/failures';
-import { usesEarlierLayout } from '../compat/earlier-layout';
 
 export const COPY_OWNERS_FOLDER = 'owners';
 
@@ -30,11 +29,6 @@ export interface CopyOwner {
 /** Number of other owners after which the search for an own copy ends. */
 const LISTED_MAXIMUM = 500;
 const UPLOAD_PREFIX = 'upload-';
-
-/** Returns false if artifacts are stored once for all tasks: the store cannot delete, or earlier versions read it. */
-export function keepsCopies(store: ArtifactStore): boolean {
-  return canDelete(store) && !usesEarlierLayout();
-}
 
 /** Returns the id of the task or batch that owns the data of the task `id`. */
 export function owningId(id: string): string {
@@ -64,7 +58,7 @@ export class Copies {
 
   async put(content: Uint8Array): Promise<ArtifactReference> {
     const { store, key, owner } = this;
-    if (!keepsCopies(store)) return store.put(content);
+    if (!canDelete(store)) return store.put(content);
     const reference = await referenceOf(content);
     const note = owner === undefined ? {} : { ...owner, id: owningId(owner.id) };
     await store.record(`${COPY_OWNERS_FOLDER}/${key}/${this.role}/${hashOf(reference)}`, toRecord(note));
@@ -79,7 +73,7 @@ export class Copies {
 
   /** Returns the content, and makes a copy if only other owners have one. Throws ArtifactMissing. */
   async get(reference: ArtifactReference): Promise<Uint8Array> {
-    if (!keepsCopies(this.store)) return this.store.get(reference);
+    if (!canDelete(this.store)) return this.store.get(reference);
     const name = copyRecord(reference.artifact, this.key);
     const own = await recallIntact(this.store, name, reference.artifact).catch(unlessDamaged);
     return own ?? (await this.adopt(reference)) ?? this.store.get(reference);
@@ -91,7 +85,7 @@ export class Copies {
    */
   async adopt(reference: ArtifactReference): Promise<Uint8Array | undefined> {
     const { store } = this;
-    if (!keepsCopies(store) || !/^sha256:[0-9a-f]{64}$/.test(reference.artifact)) return undefined;
+    if (!canDelete(store) || !/^sha256:[0-9a-f]{64}$/.test(reference.artifact)) return undefined;
     const owners: string[] = [];
     for await (const key of listCopies(store, reference.artifact))
       if (owners.push(key) >= LISTED_MAXIMUM) break;
@@ -105,7 +99,7 @@ export class Copies {
 
   /** Notes that the owner exists, so that `prune` never takes its copies for an unused upload. */
   async markStarted(): Promise<void> {
-    if (keepsCopies(this.store))
+    if (canDelete(this.store))
       await this.store.record(`${COPY_OWNERS_FOLDER}/${this.key}/started`, new Uint8Array());
   }
 }

@@ -1,7 +1,8 @@
 /** The artifact store of a worker. It keeps the values that Cadre stores as copies of the task that is running. */
 import type { ArtifactReference } from '../../core/values/stored';
 import type { ArtifactStore } from '../artifact-store';
-import { Copies, type CopyOwner, keepsCopies } from './copies';
+import { Copies, type CopyOwner } from './copies';
+import { canDelete } from '../owner-folder';
 import { withMethods } from '../with-methods';
 
 /** Registered symbols, because agents may use another copy of this module than their worker. */
@@ -25,7 +26,7 @@ export function withOwners(
   findOwner: () => Promise<CopyOwner | undefined>,
 ): ArtifactStore {
   const openCopies = async (): Promise<Copies | undefined> => {
-    const owner = keepsCopies(store) ? await findOwner() : undefined;
+    const owner = canDelete(store) ? await findOwner() : undefined;
     return owner && new Copies(store, 'made', owner);
   };
   const methods: Pick<ArtifactStore, 'get'> & Omit<OwningStore, 'put'> = {

@@ -9,7 +9,6 @@ import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
 import { putOwned } from '../copies/owned-store';
 import { readJson } from '../../util/files/large-json';
-import { usesEarlierLayout } from '../compat/earlier-layout';
 import { load } from '../stored-values';
 import { transcriptFolder } from './thread-store';
 
@@ -59,7 +58,6 @@ export async function writeBlock(
   const json = JSON.stringify(exchanges);
   const content = Buffer.from(json);
   if (key === undefined) return putOwned(artifacts, content);
-  if (usesEarlierLayout()) return artifacts.put(content);
   const record = `${transcriptFolder(key)}/blocks/${digest(json, HASH_LENGTH)}`;
   await artifacts.record(record, content);
   return { record, bytes: content.length };

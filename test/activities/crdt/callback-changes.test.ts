@@ -369,7 +369,7 @@ describe('the outcome of an effect', () => {
     expect(await readOutcome(() => null)).toEqual({ value: 'charged' });
   });
 
-  test('has its result in the field that 0.6.0 reads', async () => {
+  test('has the changes next to its result', async () => {
     expect(await readOutcome(count)).toEqual({ value: 'charged', changes: expect.anything() });
   });
 

@@ -6,6 +6,7 @@ import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelTool } from '../../../src/models/tools/model-tools';
 import { DOWN, attemptsOfEachTest, calling, inOrder, resultsIn } from './attempts';
 import { REFUSE_ALL } from '../../support/refuse-all';
+import { withKeysByRequest } from '../../support/earlier-data';
 
 const step = attemptsOfEachTest();
 let refunds: { input: unknown; key: string }[];
@@ -217,15 +218,10 @@ test('the first answer stands, both calls are charged, and the superseded attemp
 });
 
 describe('a step of an earlier release', () => {
-  async function duringUpgrade(attempt: () => Promise<unknown>): Promise<void> {
-    process.env['CADRE_FLAT_CALLS'] = '1';
-    await attempt().finally(() => delete process.env['CADRE_FLAT_CALLS']);
-  }
-
   /** Runs an attempt that finds calls by their requests, and removes all that format 4 adds to its entries. */
   async function inEarlierRelease(attempt: () => Promise<unknown>): Promise<void> {
     const before = step.files();
-    await duringUpgrade(attempt);
+    await withKeysByRequest(attempt);
     for (const file of step.files().filter((name) => /begun-\d+$/.test(name) && !before.includes(name))) {
       const { call, kind, name, try: number, by, id, reserves } = JSON.parse(readFileSync(file, 'utf8'));
       writeFileSync(file, JSON.stringify({ call, kind, name, try: number, by, id, reserves }));
@@ -258,10 +254,10 @@ describe('a step of an earlier release', () => {
     expect(step.requests.map(resultsIn)).toEqual([['The tool refund was not run', 'refund 1']]);
   });
 
-  test('repeats nothing while old and new workers take turns', async () => {
-    await duringUpgrade(() => fails(step.run(clerk(), inOrder(refund(1), DOWN))));
+  test('repeats nothing after old and new workers have taken turns', async () => {
+    await withKeysByRequest(() => fails(step.run(clerk(), inOrder(refund(1), DOWN))));
     await inEarlierRelease(() => fails(step.run(clerk(), inOrder(refund(2), refund(3), DOWN))));
-    await duringUpgrade(() => step.run(clerk(), inOrder()));
+    await step.run(clerk(), inOrder());
     expect(step.requests.map(resultsIn)).toEqual([['refund 1', 'refund 2', 'refund 3']]);
     expect(refunds).toHaveLength(3);
   });

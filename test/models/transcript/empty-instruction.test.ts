@@ -2,11 +2,9 @@
 import { z } from 'zod';
 import { defineAgent, modelAgent, storeFile } from '../../../src';
 import { DOWN, attemptsOfEachTest, calling, inOrder } from './attempts';
+import { withKeysByRequest } from '../../support/earlier-data';
 
 const step = attemptsOfEachTest();
-afterEach(() => {
-  delete process.env['CADRE_FLAT_CALLS'];
-});
 
 /** Returns an agent that calls the `act` of a model agent, so that the conversation's id hashes its prompt. */
 function wrapClerk(input: unknown, options: object = {}) {
@@ -57,10 +55,10 @@ test.each([
 test.each([0, 1])('a conversation that began with the line keeps it after %d answers', async (answers) => {
   const run = jest.fn(() => 'found');
   const agent = wrapClerk('a', { tools: { find: { description: 'Finds', input: z.object({}), run } } });
-  process.env['CADRE_FLAT_CALLS'] = '1';
   const script = answers === 0 ? inOrder(DOWN) : inOrder(calling('find', {}), DOWN);
-  await expect(step.run(agent, script, NAMED)).rejects.toMatchObject({ type: 'ModelUnavailable' });
-  delete process.env['CADRE_FLAT_CALLS'];
+  await expect(withKeysByRequest(() => step.run(agent, script, NAMED))).rejects.toMatchObject({
+    type: 'ModelUnavailable',
+  });
   await step.run(agent, inOrder(), NAMED);
   expect(listPrompts()).toEqual(['Your part of it: \n\nInput:\na']);
   expect(run).toHaveBeenCalledTimes(answers);

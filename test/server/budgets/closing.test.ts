@@ -158,23 +158,12 @@ test('messages that race with closing are all answered and counted', async () =>
   });
 });
 
-test.each([
-  [
-    'the store fails',
-    5,
-    () => jest.spyOn(cadre.client.artifacts, 'record').mockRejectedValue(new Error('down')),
-  ],
-  [
-    'workers of an earlier version may run',
-    2,
-    () => jest.replaceProperty(process, 'env', { ...process.env, CADRE_FLAT_CALLS: '1' }),
-  ],
-])('an account stays open if %s', async (_title, timers, arrange) => {
+test('an account stays open if the store fails', async () => {
   const account = newName();
   await reserve(account, 'a');
-  arrange();
+  jest.spyOn(cadre.client.artifacts, 'record').mockRejectedValue(new Error('down'));
   await workflowOf(account).cancel();
-  await untilTimers(account, timers);
+  await untilTimers(account, 5);
   expect(await budgets.read(account)).toMatchObject({ running: true, state: { reserved: ONE_CALL } });
 });
 

@@ -2,7 +2,6 @@
 import type { RowCallRecords } from '../../../activities/attempt/scope';
 import type { Draws } from '../../../activities/budget/budgets';
 import { RowCallStore } from '../../../storage/calls/call-places';
-import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
 import type { RowChange, RowState } from '../core/row-state';
 import type { RangeBlocks } from './range-blocks';
 import type { RowJournal } from './row-journal';
@@ -12,7 +11,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 /** Returns the change with which a row begins. `earlier`: the row before a retry or an update. */
 export function inheritedCalls(earlier: RowState | undefined): RowChange {
   const isNew = earlier?.state.plan === undefined;
-  if (isNew) return usesEarlierLayout() ? {} : { facts: { journalsCalls: true } };
+  if (isNew) return { facts: { journalsCalls: true } };
   return earlier.facts.journalsCalls ? { facts: { journalsCalls: true }, calls: { ...earlier.calls } } : {};
 }
 

@@ -6,7 +6,7 @@ import { CallKeys } from '../../../activities/calls/call-keys';
 import type { AnyAgent } from '../../../activities/define-agent';
 import { UNSAVED } from '../../../activities/crdt/knowledge-draft';
 import { type AgentKnowledge, Learning } from '../../../activities/crdt/learning';
-import { createStepKnowledge } from '../../../activities/compat/earlier-step-knowledge';
+import { StepKnowledge } from '../../../activities/crdt/step-knowledge';
 import { TemporalReplicas } from '../../../client/crdt/temporal-replicas';
 import { memberFor } from '../../../core/crdt/replicas/members';
 import { decodeKnowledge } from '../../../core/crdt/knowledge-json';
@@ -130,7 +130,7 @@ function openKnowledge(
   { temporal, cadre, agent, step: { task } }: ContextSource,
   envelope: Envelope,
 ): AgentKnowledge {
-  const source = createStepKnowledge({
+  const source = new StepKnowledge({
     scope: { namespace: temporal.options.namespace, taskQueue: taskQueue(cadre) },
     envelope,
     // Today's knowledge already has the changes of the task.

@@ -5,15 +5,9 @@ import type { ThreadMessage } from '../../../core/thread/message';
 import { threadKey } from '../../../core/thread/turn';
 import { userMessage } from '../../../core/thread/user-message';
 import type { ArtifactStore, ListedRecord } from '../../../storage/artifact-store';
-import { usesEarlierLayout } from '../../../storage/compat/earlier-layout';
 import { readLimitsOf } from '../../../storage/records/read-limits';
 import { deletionStateOf, readDeletionMark } from '../../../storage/thread/deletion-mark';
-import {
-  announcementOf,
-  deletionMarkOf,
-  keyOfListing,
-  threadsFolderOf,
-} from '../../../storage/thread/owner-index';
+import { deletionMarkOf, keyOfListing, threadsFolderOf } from '../../../storage/thread/owner-index';
 import { type ThreadActivity, readActivity } from '../../../storage/thread/thread-activity';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
@@ -145,9 +139,7 @@ async function readCandidate(
     readActivity(artifacts, key),
     names.has(deletionMarkOf(listing)) ? readDeletionMark(artifacts, listing) : undefined,
   ]);
-  const isAnnounced = names.has(announcementOf(listing));
-  const mayLackClaim =
-    stored.claim === undefined && stored.ended === 0 && (!isAnnounced || usesEarlierLayout());
+  const mayLackClaim = stored.claim === undefined && stored.ended === 0;
   const activity = mayLackClaim ? { ...stored, ...(await findUnclaimedTurn(artifacts, key)) } : stored;
   const activeAt = activity.at || Math.floor(writtenAt);
   const candidate = {

@@ -23,8 +23,6 @@ export interface SentTurn extends Omit<Registration, 'turn'> {
   readonly isOpen: boolean | Promise<boolean>;
   /** True if the message reuses the id of the one that it replaces. */
   readonly isRevision: boolean;
-  /** True if the message is refused behind turns that are not in `queued`. */
-  readonly isExclusive: boolean;
 }
 
 /** `again`: another sender or a deletion came in between. `imported`: an import has the id. `ended`: see `isOpen`. */
@@ -63,18 +61,10 @@ export async function queueTurn(
 }
 
 /** Registers the turn, and stores its message. Returns the message that counts, or the reason why none is queued. */
-export async function storeMessage(
+async function storeMessage(
   { store, register }: ThreadWriter,
   queue: ThreadQueue,
-  {
-    request,
-    message,
-    queued: _queued,
-    isOpen,
-    isRevision,
-    isExclusive: _isExclusive,
-    ...registration
-  }: SentTurn,
+  { request, message, queued: _queued, isOpen, isRevision, ...registration }: SentTurn,
 ): Promise<SentText | NotQueued> {
   const { turn } = request;
   await register({ ...registration, tenant: request.tenant, turn });

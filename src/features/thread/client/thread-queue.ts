@@ -36,8 +36,6 @@ export interface QueueState extends ThreadMemo {
   /** The same turns as in `turns`. */
   readonly items: readonly QueueItem[];
   readonly last: ClaimedQueue | undefined;
-  /** All turns in the workflow of earlier releases, including ended and withdrawn ones. */
-  readonly earlierTurns: readonly string[];
   /** True while a deletion holds the thread. */
   readonly isHeld: boolean;
 }
@@ -111,7 +109,6 @@ export class ThreadQueue {
       turns: items.map(({ turn }) => turn),
       items,
       last,
-      earlierTurns: earlier.turns,
     };
   }
 

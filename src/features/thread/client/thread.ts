@@ -22,7 +22,7 @@ import { dismissTurn } from './dismiss-turn';
 import { repeatRefusal } from './dispatch-turn';
 import { confirmDispatch, watchDispatch } from './watch-dispatch';
 import { findLostTask } from './lost-task';
-import { chooseTurnQueuer } from './compat/queue-earlier-turn';
+import { queueTurn } from './queue-turn';
 import { type QueueState, type ThreadHead, ThreadQueue } from './thread-queue';
 import { TurnHandle } from './turn-handle';
 import { Attachments } from './attachments';
@@ -279,7 +279,6 @@ export class Thread<Answer = string> {
       if (turns.length > (given.waitingMaximum ?? Infinity)) throw tooManyWait(turns.length - 1);
       await warnOfExpiredUndo(this.client, this.key, queued.ended, message);
     }
-    const queueTurn = chooseTurnQueuer();
     const outcome = await queueTurn(this.client, this.queue, {
       request: { ...settings, agent, turn },
       thread: this.id,
@@ -290,7 +289,6 @@ export class Thread<Answer = string> {
       queued,
       isOpen,
       isRevision: id === replaces,
-      isExclusive: despite !== undefined,
     });
     if (outcome === 'imported') return this.answerImported(given, id);
     if (outcome === 'ended') return this.repeatEnded(turn);

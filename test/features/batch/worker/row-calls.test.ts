@@ -29,6 +29,7 @@ import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { NEW_KEY, filesIn, keyringOf, storedText } from '../../../support/encryption';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { JOURNALED_MAXIMUM_BYTES, callStoreOfRow } from '../../../../src/storage/calls/call-places';
+import { withFlatCalls } from '../../../support/earlier-data';
 
 const folder = TemporaryFolder.ofEachTest();
 const ignore = (): undefined => undefined;
@@ -56,7 +57,6 @@ afterEach(() => {
   for (const [index, [, ms]] of timeouts.mock.calls.entries())
     if (ms >= 60_000) clearTimeout(timeouts.mock.results[index]?.value as NodeJS.Timeout);
   timeouts.mockRestore();
-  delete process.env['CADRE_FLAT_CALLS'];
 });
 
 function pay(
@@ -331,16 +331,15 @@ test('a result whose write fails is not used', async () => {
 
 test.each([
   ['in the journal', {}, 0],
-  ['with CADRE_FLAT_CALLS', { flat: true }, 2],
+  ['in the flat folders', { flat: true }, 2],
   ['of a batch that f890a82 started', { version: 1 as const }, 2],
 ])(
   'retries of a step and of failed rows reuse calls %s',
   async (_, { flat, version }: { flat?: boolean; version?: 1 }, files) => {
     const batch = await upload(1, { version: version ?? 2 });
-    if (flat) process.env['CADRE_FLAT_CALLS'] = '1';
     const broken = failing((context) => pay(context, 'a'));
-    expect(await runRange(batch, broken)).toMatchObject({ failed: 1 });
-    delete process.env['CADRE_FLAT_CALLS'];
+    const runFirst = () => runRange(batch, broken);
+    expect(await (flat ? withFlatCalls(runFirst) : runFirst())).toMatchObject({ failed: 1 });
     expect(await runRange({ ...batch, retries: 1 }, broken)).toMatchObject({ failed: 1 });
     const repaired = agentOf((context) => pay(context, 'a'));
     for (const retries of [2, 3]) {

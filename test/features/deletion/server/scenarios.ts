@@ -5,6 +5,7 @@ import type { EffectLedger } from '../../../../src/storage/ledger/effect-ledger'
 import { until } from '../../../support/cli';
 import type { Stage } from './stage';
 import type { DeletingStore } from '../../../../src/storage/owner-folder';
+import { withFlatCalls } from '../../../support/earlier-data';
 
 const ROWS = [{ text: 'a' }, { text: 'b' }];
 
@@ -16,8 +17,6 @@ export function deletionScenarios(
   current: () => { stage: Stage; artifacts: DeletingStore; ledger: EffectLedger },
 ): void {
   const remove = (id: string) => current().stage.client.delete(id, { ledger: current().ledger });
-
-  afterEach(() => delete process.env['CADRE_FLAT_CALLS']);
 
   async function runBatch(id: string): Promise<void> {
     const { stage } = current();
@@ -117,19 +116,19 @@ export function deletionScenarios(
 
   test('a batch goes with the task of a row, and with calls in the flat folders', async () => {
     const { stage } = current();
-    process.env['CADRE_FLAT_CALLS'] = '1';
-    const batch = await stage.client.batch({
-      id: 'asks',
-      task: 'look',
-      rows: [{ text: 'a' }, { text: 'ask' }],
+    await withFlatCalls(async () => {
+      const batch = await stage.client.batch({
+        id: 'asks',
+        task: 'look',
+        rows: [{ text: 'a' }, { text: 'ask' }],
+      });
+      await until(async () => (await stage.client.inbox()).length > 0);
+      await expect(remove('asks')).rejects.toMatchObject(refused(/asks has not ended/));
+      const [{ step, hash }] = (await stage.client.inbox()) as unknown as [{ step: string; hash: string }];
+      await stage.client.task('asks.row-2').answer(step, 'Rome', { hash });
+      for await (const _ of batch);
+      await stage.settled('asks', 'asks.row-2');
     });
-    await until(async () => (await stage.client.inbox()).length > 0);
-    await expect(remove('asks')).rejects.toMatchObject(refused(/asks has not ended/));
-    const [{ step, hash }] = (await stage.client.inbox()) as unknown as [{ step: string; hash: string }];
-    await stage.client.task('asks.row-2').answer(step, 'Rome', { hash });
-    for await (const _ of batch);
-    await stage.settled('asks', 'asks.row-2');
-    delete process.env['CADRE_FLAT_CALLS'];
     expect((await stage.records()).filter((name) => name.startsWith('calls/'))).toHaveLength(4);
     await expect(remove('asks.row-2')).rejects.toMatchObject(refused(/is a row/));
     await remove('asks');

@@ -11,6 +11,7 @@ import { chatHandler } from '../../../../src/entries/http';
 import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
+import { queueEarlierTurn } from '../../../support/earlier-data';
 
 const effects: string[] = [];
 const echo = defineAgent({
@@ -58,10 +59,8 @@ async function approve(turn: TaskHandle<unknown>): Promise<void> {
   await turn.answer('answer', 'yes', { hash: (await turn.question('answer')).hash });
 }
 
-/** Sends through the workflow `cadreThread`, as clients of earlier releases do. */
-function sendAsEarlier(thread: Thread, text: string): Promise<TaskHandle<string>> {
-  process.env['CADRE_FLAT_CALLS'] = '1';
-  return thread.send(text, { id: text }).finally(() => delete process.env['CADRE_FLAT_CALLS']);
+async function sendAsEarlier(thread: Thread, text: string): Promise<TaskHandle<unknown>> {
+  return thread.handleOf(await queueEarlierTurn(cadre.client, thread.id, text, { agent: 'echo' }));
 }
 
 test.each([
@@ -242,7 +241,7 @@ test('without a worker, many reads of a turn that has no task send one signal', 
   expect(signals).toHaveBeenCalledTimes(1);
 });
 
-test('a turn that the memo of `cadreThread` lacks gets a result that earlier workers can replay', async () => {
+test('a turn that the memo of `cadreThread` lacks waits', async () => {
   const { temporal, artifacts } = cadre.client;
   const request = { key: 'late', turn: turnId('late', 'one'), agent: 'echo', ended: 0 };
   await new TurnRecords(artifacts, request.turn).message.write({ id: 'one', text: 'one', files: [], at: 0 });
@@ -253,8 +252,5 @@ test('a turn that the memo of `cadreThread` lacks gets a result that earlier wor
     agents: new Map([['echo', echo]]),
     hasTurnHook: false,
   };
-  const begin = () => beginEarlierTurn(request, dependencies);
-  expect(await begin()).toBe('waits');
-  process.env['CADRE_FLAT_CALLS'] = '1';
-  expect(await begin().finally(() => delete process.env['CADRE_FLAT_CALLS'])).toMatchObject({ goal: 'one' });
+  expect(await beginEarlierTurn(request, dependencies)).toBe('waits');
 });

@@ -1,6 +1,5 @@
 import { type Exchange, type History, NEW_THREAD } from '../../../../src/core/thread/records';
 import { FileArtifactStore } from '../../../../src/storage/artifact-store';
-import { load } from '../../../../src/storage/stored-values';
 import {
   addPackedBlock,
   appendExchange,
@@ -108,15 +107,9 @@ test('a history without a summary keeps its first turn until it exceeds 4 MiB', 
   expect(await add(41, 43)).toBe('2');
 });
 
-test('a thread continues after blocks that are artifacts, and writes those only for earlier workers', async () => {
+test('a thread continues after blocks that are artifacts', async () => {
   const exchange = (agent: string): Exchange => [{ agent, messages: [] }];
-  process.env['CADRE_FLAT_CALLS'] = '1';
-  const earlier = await appendExchange(open(), 'mixed', { blocks: [] }, exchange('a')).finally(
-    () => delete process.env['CADRE_FLAT_CALLS'],
-  );
-  expect(
-    await Promise.all(earlier.blocks.map(async (block) => 'artifact' in block && load(open(), block))),
-  ).toEqual([[exchange('a')]]);
+  const earlier = { blocks: [await open().put(Buffer.from(JSON.stringify([exchange('a')])))] };
   const history = await appendExchange(open(), 'mixed', earlier, exchange('b'));
   expect(await readExchanges(open(), history)).toEqual([exchange('a'), exchange('b')]);
   await open().removeRecords('threads/mixed');

@@ -1,7 +1,6 @@
-/** The activities of the workflow that earlier releases start. Its turns take their places among the claims. */
+/** The activities of the workflow that earlier releases have started. Its turns take their places among the claims. */
 import { log } from '@temporalio/activity';
 import type { BeginTurn, BeginTurnRequest } from '../../../../core/thread/turn';
-import { usesEarlierLayout } from '../../../../storage/compat/earlier-layout';
 import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store';
 import { ThreadQueue } from '../../client/thread-queue';
 import { makeTurnInput } from '../../client/turn-input';
@@ -21,7 +20,6 @@ export async function beginEarlierTurn(
   if (sent === undefined) log.error(`The message of ${turn} is not in this worker's artifact store`);
   if (!isOpen || sent === undefined) return null;
   const place = await takePlace(new ThreadQueue(dependencies, key), turn);
-  // Earlier workers cannot replay `queued`, so it must not occur without a new client.
   if (place === 'unlisted') return 'waits';
   if (place === 'behind') {
     await advanceThread(key, dependencies);
@@ -50,8 +48,7 @@ async function takePlace(queue: ThreadQueue, turn: string): Promise<'first' | 'b
   for (;;) {
     const { items, turns, last, ended } = await queue.finishImport();
     // The memo lacks a turn until the workflow task that has accepted it is recorded.
-    // The earlier layout also serves workers that cannot replay `waits`.
-    if (!turns.includes(turn)) return usesEarlierLayout() && turns.length === 0 ? 'first' : 'unlisted';
+    if (!turns.includes(turn)) return 'unlisted';
     if (last?.items.some((item) => item.turn === turn))
       return turns[0] === turn && items[0]?.claim === undefined ? 'first' : 'behind';
     await queue.claims.add(last, () => ({ items, ended }));
