@@ -46,7 +46,7 @@ import { readInheritedCalls } from './rules/inherited-calls';
 import { withFailedCalls } from './delegation/failed-calls';
 import { modelName } from './providers/model-object';
 import { announceNextCall } from '../storage/transcript/view';
-import { buildEarlierPrompt } from './compat/earlier-prompt';
+import { buildEarlierPrompt } from './earlier-conversations/earlier-prompt';
 import { BOARD_TOOLS } from './board/post-note';
 
 /** A model agent after the checks of its options. */

@@ -7,7 +7,7 @@ export {
   lock,
   sweep as cadreSweep,
 } from './versions';
-export { thread as cadreThread } from '../features/thread/workflow/compat/thread-workflow';
+export { thread as cadreThread } from '../features/thread/workflow/earlier-queue/thread-workflow';
 export { cadreNextTurn } from '../features/thread/workflow/next-turn';
 export { cadreBatch } from '../features/batch/workflow/batch';
 export { cadreQueue } from '../features/queue/workflow/queue';

@@ -36,7 +36,7 @@ const PATCHES = {
 
   /** An idle account stays open, and does not store its state. */
   'close-idle-accounts': '0.2.0',
-  /** A step that waits for a person keeps its slot and its run. See `compat/earlier-wait-rules.ts`. */
+  /** A step that waits for a person keeps its slot and its run. See `earlier-histories/earlier-wait-rules.ts`. */
   'detached-waits': '0.2.0',
   /** The time limit of a caller applies to each of its activities, and does not include its delegates. */
   'limit-includes-delegates': '0.2.0',

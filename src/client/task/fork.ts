@@ -20,7 +20,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { callStep, isClosed } from '../../core/delegation/call-tree';
 import { type TaskScope, fairnessOf } from '../../core/task/task-scope';
 import { startTaskWorkflow } from './start-workflow';
-import { markGeneratedGoal } from '../compat/generated-goal';
+import { markGeneratedGoal } from '../earlier-payloads/generated-goal';
 
 export interface ForkOptions {
   /**

@@ -1,5 +1,5 @@
 /** Tells Cadre's own questions from those of agents and tools. */
-import { inferPurpose } from '../compat/earlier-questions';
+import { inferPurpose } from '../earlier-payloads/earlier-questions';
 import type { AskedQuestion, QuestionPurpose } from './questions';
 
 type Question = Pick<AskedQuestion, 'name' | 'question' | 'purpose'>;

@@ -1,4 +1,4 @@
-/** Decides how a transcript finds its recorded calls. `compat/conversation-import.ts` has the ways of earlier releases. */
+/** Decides how a transcript finds its recorded calls. `earlier-conversations/conversation-import.ts` has the ways of earlier releases. */
 import type { LanguageModelV3GenerateResult, LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls } from '../../activities/calls/placed-call';

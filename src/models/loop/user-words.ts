@@ -1,7 +1,7 @@
 /** Selects the user's messages that stay next to a summary. The marks of a summary tell the model to ignore its wishes. */
 import type { ChatMessage } from '../../core/thread/records';
 import { jsonBytes } from '../../core/values/json';
-import { guessUserText } from '../../storage/compat/earlier-authors';
+import { guessUserText } from '../../storage/earlier-threads/earlier-authors';
 import { escapeLabels } from '../../storage/transcript/as-text';
 import { type AuthoredText, splitByAuthor } from '../../storage/transcript/authors';
 import { holdsUntrusted } from '../../util/untrusted';

@@ -15,7 +15,7 @@ import { telemetrySink } from '../trace-sinks';
 import { withoutMappedUsage } from '../../core/task/usage';
 import { endLabelsMemo } from '../../core/task/labels';
 import { patched } from '../patches';
-import { WaitRules } from '../compat/earlier-wait-rules';
+import { WaitRules } from '../earlier-histories/earlier-wait-rules';
 
 /** The state of a task in one run, computed from the events that the run records. */
 export class TaskRecord {

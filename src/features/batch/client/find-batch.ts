@@ -7,8 +7,8 @@ import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch 
 import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven, givenRanges } from './given-rows';
 import { Upload } from '../../../storage/copies/upload';
-import { findLegacyBatch } from './compat/find-legacy-batch';
-import { findByContentId } from './compat/find-by-content-id';
+import { findLegacyBatch } from './earlier-ids/find-legacy-batch';
+import { findByContentId } from './earlier-ids/find-by-content-id';
 
 export interface FoundBatch extends GivenRows {
   readonly id: string;

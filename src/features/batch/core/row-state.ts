@@ -5,7 +5,7 @@ import { usageMemo } from '../../../core/budget/cost';
 import { type RunChange, RunState } from '../../../core/engine/run-state';
 import { mustComplete } from '../../../core/event-log/state';
 import type { BatchTotals } from '../../../core/task/rows';
-import { insertInOrder } from './compat/unordered-entries';
+import { insertInOrder } from './earlier-journals/unordered-entries';
 
 type Usage = BatchTotals['usage'];
 

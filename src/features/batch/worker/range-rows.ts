@@ -11,8 +11,8 @@ import { abandonedBlocks } from './abandoned-blocks';
 import { readForkedRows } from './forked-rows';
 import { RowJournal } from './row-journal';
 import { type RowDependencies, RowRun } from './row-run';
-import { openEarlierRow } from './compat/earlier-row-run';
-import { readFailedRowTask } from './compat/failed-row-task';
+import { openEarlierRow } from './earlier-journals/earlier-row-run';
+import { readFailedRowTask } from './earlier-journals/failed-row-task';
 
 export interface RangeRows {
   /** Results that are kept from earlier generations. */

@@ -7,7 +7,7 @@ import type { DeletingStore } from '../../../storage/owner-folder';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import type { Catalog } from './catalog';
-import { findEarlierActions } from './compat/earlier-actions';
+import { findEarlierActions } from './earlier-records/earlier-actions';
 import type { Family } from './read-family';
 import type { StoredOwner } from './stored-owners';
 import { isStartedTask } from './task-kinds';

@@ -14,7 +14,7 @@ import { JsonRecord, Transcript, transcriptFolder } from '../../../storage/threa
 import { mapConcurrently } from '../../../util/map-concurrently';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { readHold } from '../../thread/client/thread-hold';
-import { readUnclaimedScopes } from './compat/unclaimed-turns';
+import { readUnclaimedScopes } from './earlier-records/unclaimed-turns';
 
 export interface OwnerThread {
   /** Undefined if a deletion has removed the thread since it was listed. */

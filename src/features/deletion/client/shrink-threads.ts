@@ -18,7 +18,7 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import type { ListedRecord } from '../../../storage/artifact-store';
 import { findLatestTask } from '../../thread/client/read-jobs';
 import { readHold } from '../../thread/client/thread-hold';
-import { findEarlierActions } from './compat/earlier-actions';
+import { findEarlierActions } from './earlier-records/earlier-actions';
 import type { PruneReport } from './report';
 import type { StoredOwner } from './stored-owners';
 import type { Surveyor } from './survey';

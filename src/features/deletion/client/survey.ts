@@ -46,7 +46,7 @@ import { mapWorkflowId } from '../../../core/delegation/map';
 import { type Lookup, searchAll } from './lookup';
 import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
 import { type ThreadParts, isInThread, readThreadParts } from './thread-parts';
-import { readOtherInputs } from './compat/other-batch-inputs';
+import { readOtherInputs } from './earlier-records/other-batch-inputs';
 import { isOfThread } from './task-kinds';
 
 /** Time in ms after which the server's list has the tasks that an ended task started. */

@@ -8,7 +8,7 @@ import { Imports } from '../../../storage/thread/imports';
 import { JobList } from '../../../storage/thread/job-list';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { EarlierTurns } from './compat/earlier-turns';
+import { EarlierTurns } from './earlier-records/earlier-turns';
 import type { Footprint } from './footprint';
 import { type Lookup, type LookupSources, searchAll, trustIndex } from './lookup';
 

@@ -27,7 +27,7 @@ import { FAILED_CALLS_NOTE } from '../../../models/delegation/failed-calls';
 import type { Remembering } from '../../../core/delegation/types';
 import { replaceQuote } from '../../../storage/transcript/quotes';
 import { announceNextCall, withFiles } from '../../../storage/transcript/view';
-import { buildEarlierPrompt, replacePromptText } from '../../../models/compat/earlier-prompt';
+import { buildEarlierPrompt, replacePromptText } from '../../../models/earlier-conversations/earlier-prompt';
 
 /** Returns a sentence about the change, or undefined if the local agent begins the conversation in the same way. */
 export async function findChangedOpening(

@@ -14,7 +14,7 @@ import { Titles } from '../../../storage/thread/titles';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import { type ThreadClient, checkLimit, validId } from './thread-client';
-import { findUnclaimedTurn } from '../../../storage/compat/unclaimed-turn';
+import { findUnclaimedTurn } from '../../../storage/earlier-threads/unclaimed-turn';
 
 /** A thread in the list of its owner. */
 export interface ListedThread {

@@ -25,7 +25,7 @@ import { mapConcurrently } from '../../../util/map-concurrently';
 import { readAhead } from '../../../util/read-ahead';
 import { pollFor, pollUntil } from '../../../util/waiting';
 import { endFinishedHold } from '../../../client/deletion-hold';
-import { EarlierQueue } from './compat/earlier-queue';
+import { EarlierQueue } from './earlier-queue/earlier-queue';
 import { checkLostTask } from './lost-task';
 import { type ThreadClient, isRunning } from './thread-client';
 import { DELETION_WAIT, readHold } from './thread-hold';

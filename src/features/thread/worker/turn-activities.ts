@@ -22,7 +22,7 @@ import { ThreadQueue } from '../client/thread-queue';
 import { advanceThread } from './advance-thread';
 import { beginTurn } from './begin-turn';
 import type { TurnDependencies } from './dependencies';
-import { beginEarlierTurn, endEarlierTurn } from './compat/thread-activities';
+import { beginEarlierTurn, endEarlierTurn } from './earlier-queue/thread-activities';
 import { endTurn } from './end-turn';
 import { turnUndoneActivity } from './turn-undone';
 

@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rowsOfFile } from '../../../../src/features/batch/client/rows';
 import { TemporaryFolder } from '../../../support/temporary-folder';
-import { legacyRowsOfFile } from '../../../../src/features/batch/client/compat/legacy-rows';
+import { legacyRowsOfFile } from '../../../../src/features/batch/client/earlier-ids/legacy-rows';
 
 const folder = new TemporaryFolder();
 afterAll(() => folder.remove());

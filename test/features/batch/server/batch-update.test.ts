@@ -10,7 +10,7 @@ import { step } from '../../../../src/activities/tasks/step';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
 import type { BatchHandle, BatchOptions } from '../../../../src/features/batch/client';
 import { BatchIndex } from '../../../../src/features/batch/client/batch-index';
-import { legacyRowsOfFile } from '../../../../src/features/batch/client/compat/legacy-rows';
+import { legacyRowsOfFile } from '../../../../src/features/batch/client/earlier-ids/legacy-rows';
 import { errorOfRun, startRun } from '../../../../src/features/batch/client/batch-workflow';
 import { type RowSource, storeGiven } from '../../../../src/features/batch/client/given-rows';
 import { batchId, batchRoot } from '../../../../src/features/batch/core/batch';

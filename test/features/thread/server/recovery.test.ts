@@ -6,7 +6,7 @@ import type { TaskHandle } from '../../../../src/assembly/task-handle';
 import { unlessNotFound } from '../../../../src/client/connection/grpc-status';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import { nextTurnWorkflowId, threadKey, turnId } from '../../../../src/core/thread/turn';
-import { beginEarlierTurn } from '../../../../src/features/thread/worker/compat/thread-activities';
+import { beginEarlierTurn } from '../../../../src/features/thread/worker/earlier-queue/thread-activities';
 import { chatHandler } from '../../../../src/entries/http';
 import { TurnRecords } from '../../../../src/storage/thread/thread-store';
 import { until } from '../../../support/cli';
