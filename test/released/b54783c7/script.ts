@@ -19,7 +19,7 @@ const PLANS: Record<string, readonly string[]> = {
   auditor: ['mail', 'MUMBLE'],
   desk: ['jot', 'transfer_to_valet'],
   host: ['cook', 'cook'],
-  librarian: ['photograph'],
+  librarian: ['camera_photograph'],
   manager: ['jot', 'remember', 'scout', 'porter'],
   porter: ['jot', 'remember'],
   reader: ['postNote'],

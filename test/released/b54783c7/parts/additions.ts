@@ -22,10 +22,11 @@ export function defineAdditionTests(site: OpenedArchive): void {
     });
   });
 
-  test('an agent continues after a call of an unknown tool', async () => {
+  test('a model gets the recorded picture of an MCP tool', async () => {
     const guest = 'picture-asks';
     expect(await site.finish(guest)).toBe(`librarian served ${guest}.`);
-    expect(site.listWork(guest)).toEqual({ paid: ['librarian answer'], effects: ['refund'] });
+    expect(site.listWork(guest)).toEqual({ paid: ['librarian answer'], effects: ['photograph', 'refund'] });
+    expect(site.readSent(guest)).toContain('"media_type":"image/png","data":"iVBORw0KGgo');
   });
 
   test('a decision wakes the election, which begins a higher term', async () => {
