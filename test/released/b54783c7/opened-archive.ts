@@ -2,14 +2,20 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ChatMessage } from 'cadre/http';
 import type { ScriptedRequest } from 'cadre/testing';
 import { until } from '../../support/cli';
 import { findPosition } from '../b730a9a5/script';
+import { Commands } from '../commands';
 import { removeSleeps } from '../remove-timers';
+import { cleanEnvironment } from '../serving';
 import { type StoreName, actFor } from './inputs';
 import { Installation } from './installation';
 import { chooseAction } from './script';
+
+/** Time in ms between two reads of a task. Frequent reads would slow its worker down. */
+const POLL_INTERVAL = 1000;
 
 /** Values that the release returned while the data was stored. */
 interface Seen {
@@ -83,10 +89,9 @@ export class OpenedArchive extends Installation {
     const task = this.client.task(id);
     let answered = 0;
     const result = task.result();
-    let hasEnded = false;
-    void Promise.allSettled([result]).then(() => (hasEnded = true));
+    const ended = Promise.allSettled([result]);
     for (;;) {
-      const waiting = await this.waitForPerson(id, () => hasEnded);
+      const waiting = await this.waitForPerson(id, ended);
       if (waiting === undefined) break;
       assert.equal(waiting.kind, 'asking', `A step of ${id} needs attention: ${JSON.stringify(waiting)}`);
       const { hash } = await task.question(waiting.step);
@@ -98,14 +103,23 @@ export class OpenedArchive extends Installation {
     return result;
   }
 
-  /** Returns the next step that needs a person, or nothing if the task ends first. */
-  private async waitForPerson(id: string, hasEnded: () => boolean) {
+  /** Runs a command with the site's stores. The client in this process would use the default ledger. */
+  async runCommand(args: readonly string[]): Promise<void> {
+    const cli = new Commands(this.file('.'), { ...cleanEnvironment(), ...this.variables }, [
+      '--cadre',
+      'hotel',
+    ]);
+    await cli.values(args).finally(() => cli.close());
+  }
+
+  /** Returns the next step that needs a person, or nothing if `ended` resolves first. */
+  private async waitForPerson(id: string, ended: Promise<unknown>) {
     let waiting: { step: string; kind: string } | undefined;
     await until(async () => {
       const { steps } = (await this.client.task(id).describe()).state;
       const all = Object.entries(steps).map(([step, state]) => ({ ...state, step }));
       waiting = all.find(({ kind }) => kind === 'asking' || kind === 'parked');
-      return waiting !== undefined || hasEnded();
+      return waiting !== undefined || Promise.race([ended.then(() => true), delay(POLL_INTERVAL, false)]);
     });
     return waiting;
   }

@@ -64,7 +64,7 @@ export function defineChatTests(site: OpenedArchive): void {
 
   test('an erasure removes the thread and the memory of a user in one tenant', async () => {
     expect(await listThreads('ada')).toEqual(['acme-idle', 'globex-idle', 'globex-summary']);
-    await site.client.erase({ owner: 'ada', tenant: 'acme', memories: [{ field: 'user.id', id: 'ada' }] });
+    await site.runCommand('erase --owner ada --tenant acme --memory user.id=ada --yes'.split(' '));
     expect(await listThreads('ada')).toEqual(['globex-idle', 'globex-summary']);
     expect(await readTexts('acme-idle')).toEqual([]);
     expect(await site.readSaved('acme-idle', 'facts')).toEqual([undefined, undefined]);

@@ -1,6 +1,16 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { collect } from '../../client-steps';
 import { REVIEW, ROWS } from '../inputs';
 import { type OpenedArchive, STATES } from '../opened-archive';
+
+/** Returns the files below `folder` that contain `text`. */
+function findFiles(folder: string, text: string): string[] {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
+    .filter((file) => readFileSync(file).includes(text));
+}
 
 /** Tests the records and model requests that have another form with flat calls. */
 export function defineRequestTests(site: OpenedArchive): void {
@@ -44,10 +54,18 @@ export function defineRequestTests(site: OpenedArchive): void {
     ]);
   });
 
-  if (site.store === 'stored-flat-calls')
+  if (site.store === 'stored-flat-calls') {
+    test("a deletion of the batch removes its rows' recorded calls", async () => {
+      const findCalls = () => findFiles(site.file('data/artifacts'), 'call_clerk_repeated-1_0');
+      expect(findCalls()).not.toEqual([]);
+      await site.runCommand(['delete', 'guests']);
+      expect(findCalls()).toEqual([]);
+    });
+
     test('an arbiter that was killed in a tool repeats no ballot and no write', async () => {
       expect(await site.finish('vote-hangs')).toMatchObject({ choice: 'admit', by: 'leader' });
       // The release itself repeats the arbiter's model calls once the variable is removed, so they are left open.
       expect(site.listWork('vote-hangs').effects).toEqual(['ballot', 'ballot', 'mail']);
     });
+  }
 }
