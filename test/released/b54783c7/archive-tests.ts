@@ -6,6 +6,7 @@ import { OpenedArchive } from './opened-archive';
 import { defineAdditionTests } from './parts/additions';
 import { defineChatTests } from './parts/chats';
 import { defineDefaultsTests } from './parts/defaults';
+import { defineErasureTest } from './parts/erasure';
 import { defineKnowledgeTests } from './parts/knowledge';
 import { defineRequestTests } from './parts/requests';
 import { defineWriteTests } from './parts/writes';
@@ -42,7 +43,10 @@ export function defineArchiveTests(store: StoreName): void {
 
   describe.each(parts)('%s', (part) => {
     TESTS[part](site);
+    if (part === 'chats') afterAll(() => startErasure?.());
   });
+
+  const startErasure = parts.includes('chats') ? defineErasureTest(site) : undefined;
 
   test('no step waits for a person at the end', async () => {
     expect(await site.client.inbox()).toEqual([]);

@@ -11,13 +11,14 @@ interface Store {
   readonly variable?: string;
 }
 
-const MAIN_PARTS: readonly Part[] = ['writes', 'additions', 'requests', 'knowledge', 'chats'];
+/** The tests erase a user after `chats`, so `knowledge`, which reads that user's data, comes first. */
+const MAIN_PARTS: readonly Part[] = ['knowledge', 'chats', 'requests', 'writes', 'additions'];
 
 /** Each entry is an archive, `NAME.tar.gz`. */
 const stores = {
   stored: { parts: MAIN_PARTS },
   'stored-encrypted-postgres': { parts: MAIN_PARTS, postgres: true, encrypted: true },
-  'stored-flat-calls': { parts: ['requests', 'knowledge', 'chats'], variable: 'CADRE_FLAT_CALLS' },
+  'stored-flat-calls': { parts: ['knowledge', 'chats', 'requests'], variable: 'CADRE_FLAT_CALLS' },
   'stored-earlier-knowledge': { parts: ['knowledge'], variable: 'CADRE_EARLIER_KNOWLEDGE' },
   'stored-earlier-defaults': { parts: ['defaults'] },
 } as const;

@@ -84,6 +84,13 @@ export class OpenedArchive extends Installation {
     return reports.map(({ crdts }) => crdts.find((one) => one.name === name)?.value);
   }
 
+  async readTexts(thread: string): Promise<string[]> {
+    const messages = await this.handler.messages({ thread });
+    return messages.flatMap(({ parts }) =>
+      parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])),
+    );
+  }
+
   /** Answers the task's next questions with `yes`, and returns its result. Fails at once if a step waits for more. */
   async finish(id: string, questions = id.endsWith('asks') ? 1 : 0): Promise<unknown> {
     const task = this.client.task(id);
@@ -109,7 +116,11 @@ export class OpenedArchive extends Installation {
       '--cadre',
       'hotel',
     ]);
-    await cli.values(args).finally(() => cli.close());
+    try {
+      await cli.values(args);
+    } finally {
+      await cli.close();
+    }
   }
 
   /** Returns the next step that needs a person, or nothing if `ended` resolves first. */

@@ -2,21 +2,15 @@ import { until } from '../../../support/cli';
 import type { OpenedArchive } from '../opened-archive';
 import { SUMMARY, chooseAction } from '../script';
 
-/** Tests that threads open, continue and can be erased. */
+/** Tests that threads open and continue. */
 export function defineChatTests(site: OpenedArchive): void {
-  async function listThreads(owner: string): Promise<string[]> {
-    return (await site.client.threads({ owner })).map(({ id }) => id).toSorted();
-  }
-
-  async function readTexts(thread: string): Promise<string[]> {
-    const messages = await site.handler.messages({ thread });
-    return messages.flatMap(({ parts }) =>
-      parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])),
-    );
-  }
+  test("a user's threads are listed", async () => {
+    const threads = await site.client.threads({ owner: 'ada' });
+    expect(threads.map(({ id }) => id).toSorted()).toEqual(['acme-idle', 'globex-idle', 'globex-summary']);
+  });
 
   test("an idle thread opens, and its next turn gets only its own tenant's memory", async () => {
-    expect(await readTexts('acme-idle')).toEqual([
+    expect(await site.readTexts('acme-idle')).toEqual([
       'guest:learns-acme-idle',
       'concierge served learns-acme-idle.',
     ]);
@@ -28,7 +22,7 @@ export function defineChatTests(site: OpenedArchive): void {
 
   test('a killed turn continues, and the queued turn follows it', async () => {
     expect(await site.finish(site.seen.turns.killed)).toBe('concierge served chat-hangs.');
-    await until(async () => (await readTexts('busy')).includes('concierge served chat-queued.'));
+    await until(async () => (await site.readTexts('busy')).includes('concierge served chat-queued.'));
     expect(['chat-before', 'chat-hangs', 'chat-queued'].map((guest) => site.listWork(guest))).toEqual([
       { paid: [], effects: ['mail'] },
       { paid: ['concierge answer'], effects: ['mail', 'charge'] },
@@ -60,16 +54,5 @@ export function defineChatTests(site: OpenedArchive): void {
     expect(await site.say('thrifty', 'guest:thrifty-second')).toBe('concierge served thrifty-second.');
     await expect(site.say('thrifty', 'guest:thrifty-third')).rejects.toMatchObject({ type: 'BudgetReached' });
     expect(site.listWork('thrifty-third').paid).toEqual([]);
-  });
-
-  test('an erasure removes the thread and the memory of a user in one tenant', async () => {
-    expect(await listThreads('ada')).toEqual(['acme-idle', 'globex-idle', 'globex-summary']);
-    await site.runCommand('erase --owner ada --tenant acme --memory user.id=ada --yes'.split(' '));
-    expect(await listThreads('ada')).toEqual(['globex-idle', 'globex-summary']);
-    expect(await readTexts('acme-idle')).toEqual([]);
-    expect(await site.readSaved('acme-idle', 'facts')).toEqual([undefined, undefined]);
-    expect(await readTexts('globex-idle')).toHaveLength(2);
-    const [, facts] = await site.readSaved('globex-idle', 'facts');
-    expect(facts).toContain('Fact of the concierge about learns-globex-idle');
   });
 }
