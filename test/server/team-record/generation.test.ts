@@ -1,4 +1,4 @@
-// Two releases of Cadre never poll at once. A worker with the identity of an older release stands in for one.
+// Two releases of Cadre never poll at once. These tests give a worker the identity of another release.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
