@@ -3,6 +3,7 @@ import { Client, Connection } from '@temporalio/client';
 import {
   type ResolvedConnection,
   connect,
+  isDown,
   resolveConnection,
   withConnectionPlugins,
 } from '../client/connection/connection';
@@ -85,9 +86,14 @@ async function withWebUi(to: ResolvedConnection): Promise<ResolvedConnection & {
   return uiUrl === undefined ? to : { ...to, uiUrl };
 }
 
-/** Returns the client of a command. Without a configuration and `--cadre`, it has no team whose record it could check. */
+/** Without a configuration and `--cadre`, a command has no team whose record it could check. */
+function namesTeam(config: LoadedConfig, flags: CommonFlags): boolean {
+  return config.file !== undefined || flags.cadre !== undefined;
+}
+
+/** Returns the client of a command. */
 export function createClient(temporal: Client, config: LoadedConfig, flags: CommonFlags): CadreClient {
-  const ignoresRecord = config.file === undefined && flags.cadre === undefined;
+  const ignoresRecord = !namesTeam(config, flags);
   return new CadreClient(temporal, { cadre: config.cadre, ignoresRecord, ...extensionsIn(config) });
 }
 
@@ -105,15 +111,18 @@ export async function openStoreClient(
   flags: CommonFlags,
 ): Promise<Pick<Session, 'client' | 'close'> & AsyncDisposable> {
   const config = await configOf(flags);
-  const temporal = await connectIfRunning(flags, config);
+  const temporal = namesTeam(config, flags) ? await connectIfRunning(flags, config) : undefined;
   const client = temporal ? createClient(temporal, config, flags) : createOfflineClient(config, flags);
   const close = (): Promise<void> => client.close();
   return { client, close, [Symbol.asyncDispose]: close };
 }
 
 async function connectIfRunning(flags: CommonFlags, config: LoadedConfig): Promise<Client | undefined> {
-  const { configured } = resolveConnection(connectionFlags(flags));
-  if (!configured && (await findListeners({ dataFolder: dataFolder() })).length === 0) return undefined;
+  const to = resolveConnection(connectionFlags(flags));
+  const isAbsent = to.configured
+    ? await isDown(to)
+    : (await findListeners({ dataFolder: dataFolder() })).length === 0;
+  if (isAbsent) return undefined;
   try {
     return (await connectToServer(flags, config)).temporal;
   } catch (error) {

@@ -5,8 +5,9 @@ import {
   defaultGrpcRetryOptions,
   makeGrpcRetryInterceptor,
 } from '@temporalio/client';
+import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
-import { GRPC_STATUS } from './grpc-status';
+import { GRPC_STATUS, hasStatus } from './grpc-status';
 import { isRejected, orLostServer } from './lost-server';
 import { LOOPBACK, type ProxyConnection, proxyTo } from './proxy';
 import { ServerError } from './server-error';
@@ -163,14 +164,26 @@ const PROBE_TIME_LIMIT = 2000;
 
 /** Waiting for a connection only reports its deadline. A call without retries reports why the handshake has failed. */
 async function findTlsProblem(to: ResolvedConnection): Promise<string | undefined> {
+  const error = await callOnce(to);
+  if (error === undefined) return undefined;
+  const reason = failureInfo(error).message;
+  return /certificate|\b(SSL|TLS|PEM)\b/i.test(reason) ? reason.replace(/\s+/g, ' ').trim() : undefined;
+}
+
+/** Returns true if a connection fails at once. {@link connect} would try again until its timeout. */
+export async function isDown(to: ResolvedConnection): Promise<boolean> {
+  return hasStatus(await callOnce(to), GRPC_STATUS.unavailable);
+}
+
+/** Makes one call without retries. Returns its error, or undefined if the server has answered. */
+async function callOnce(to: ResolvedConnection): Promise<unknown> {
   let probe: Connection | undefined;
   try {
     const opened = (probe = Connection.lazy({ ...toConnectionOptions(to), interceptors: [] }));
     await opened.withDeadline(Date.now() + PROBE_TIME_LIMIT, () => opened.workflowService.getSystemInfo({}));
     return undefined;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    return /certificate|\b(SSL|TLS|PEM)\b/i.test(reason) ? reason.replace(/\s+/g, ' ').trim() : undefined;
+    return error;
   } finally {
     await probe?.close();
   }
