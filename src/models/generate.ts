@@ -17,6 +17,7 @@ import { scopeFields } from '../core/task/task-scope';
 import { StepTranscript } from './loop/transcript';
 import type { Model } from './loop/conversation-options';
 import { Learning, NO_KNOWLEDGE } from '../activities/crdt/learning';
+import { markUnlessWorded } from './call/conversation-wordings';
 
 /** Options of {@link generate}. */
 export interface Generation<Value, Chosen = Model> {
@@ -87,6 +88,7 @@ export async function generate<Value>(
   } = generation;
   checkProviderOptions('`generate`', providerOptions);
   const { ToolLoopAgent } = aiSdk();
+  markUnlessWorded(prompt);
   const asked = structured(context, '`generate`', output, check);
   const attempt = readAttemptState(context);
   return converse({

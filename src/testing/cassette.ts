@@ -4,9 +4,12 @@
  *
  * 1. Secrets are removed from all requests and replies before they are compared or recorded.
  * 2. A request without a reply makes `close` reject, even if the caller ignored the error.
- * 3. In `record` mode, the file is replaced only if every request got a reply.
+ * 3. In the modes `record` and `upgrade`, the file is replaced only if every request got a reply.
+ * 4. Workers find the cassette by its address, and send it Cadre's own texts. See `util/wording.ts`.
  */
+import { randomBytes } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
+import { resolve as resolvePath } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { inputInvalid } from '../core/errors/failures';
 import { canonicalJson } from '../core/values/json';
@@ -24,13 +27,18 @@ import { secretsIn, withoutSecrets } from './cassette/secrets';
 import { type Nearest, Tape } from './cassette/tape';
 import { addressOf, listen, writePiece } from './loopback';
 import { omitUndefined } from '../core/values/omit-undefined';
-import { refuseNewerFormat } from './compat/cassette/earlier-formats';
+import { WORDINGS_PATH, type Wording } from '../util/wording';
+import { refuseNewerFormat } from './cassette/earlier-formats';
 
-const MODES = ['replay', 'record', 'auto'] as const;
+const MODES = ['replay', 'record', 'auto', 'upgrade'] as const;
+
+/** The files of earlier versions that have caused a warning. */
+const warned = new Set<string>();
 
 /**
  * `replay` uses only the file. `record` sends all requests to the provider and replaces the file. `auto`
- * replays recorded requests, and records new ones if there is an API key.
+ * replays recorded requests, and records new ones if there is an API key. `upgrade` replays a file of 0.7.0 or
+ * earlier without a key, and rewrites it so that it notices changed prompts.
  */
 export type CassetteMode = (typeof MODES)[number];
 
@@ -80,6 +88,8 @@ export class Cassette {
    */
   private static readonly behind = new Map<string, Access>();
 
+  /** The path of all addresses. A later cassette may get the same port, but never the same address. */
+  private readonly root = `/cadre-cassette-${randomBytes(8).toString('hex')}`;
   private readonly inFlight = new Set<Promise<void>>();
   /** Incomplete exchanges by request. A later complete reply to the same request removes the entry. */
   private readonly broken = new Map<string, CassetteMiss>();
@@ -109,8 +119,8 @@ export class Cassette {
   static async open(path: string, options: CassetteOptions = {}): Promise<Cassette> {
     const mode = modeOf(options.mode ?? (process.env['CADRE_CASSETTES'] || 'replay'));
     const { ignore = [] } = options;
-    const tape =
-      mode === 'record' ? Tape.empty(path, ignore) : await Tape.load(path, ignore, mode === 'auto');
+    const tape = await Tape.open(path, ignore, mode);
+    if (tape.isEarlier && mode !== 'upgrade') warnOfEarlier(path);
     const access = {
       openai: Cassette.readAccess('openai'),
       anthropic: Cassette.readAccess('anthropic'),
@@ -149,7 +159,7 @@ export class Cassette {
   }
 
   private urlOf(provider: CassetteProvider): string {
-    return `${addressOf(this.server)}/${provider}`;
+    return `${addressOf(this.server)}${this.root}/${provider}`;
   }
 
   private async finish(): Promise<void> {
@@ -172,23 +182,33 @@ export class Cassette {
   }
 
   private async receive(message: IncomingMessage, body: Buffer, response: ServerResponse): Promise<void> {
+    if (message.url === this.root + WORDINGS_PATH) return this.receiveWordings(body, response);
     const asked = this.read(message, body);
     if (asked === undefined)
-      return refuse(response, 404, 'Expected the path of a provider, such as /openai/responses');
-    const reply = this.mode === 'record' ? undefined : this.tape.take(asked.request);
-    if (reply !== undefined) return play(response, reply);
+      return refuse(response, 404, `Expected the path of a provider, such as ${this.root}/openai/responses`);
     const { request } = asked;
-    if (this.mode === 'replay') {
+    const access = this.access[request.provider];
+    const onlyReplays = this.mode === 'replay' || this.mode === 'upgrade';
+    const canRecord = !onlyReplays && !('missing' in access);
+    const reply = canRecord ? this.tape.takeEqual(request) : this.tape.take(request);
+    if (reply !== undefined) return play(response, reply);
+    if (onlyReplays) {
       const older = refuseNewerFormat(this.tape, request);
       return older === undefined ? this.miss(request, response) : refuse(response, ...older);
     }
-    const access = this.access[request.provider];
     if ('missing' in access) return this.miss(request, response, access.missing);
     await this.record(asked, access, response);
   }
 
+  private receiveWordings(body: Buffer, response: ServerResponse): void {
+    const wordings = JSON.parse(withoutSecrets(body.toString(), this.secrets)) as Wording[];
+    for (const wording of wordings) this.tape.wordings.add(wording);
+    response.writeHead(204).end();
+  }
+
   private read({ url = '', method = 'GET', headers }: IncomingMessage, body: Buffer): Asked | undefined {
-    const [, name, target = ''] = /^\/([a-z]+)(\/.*)$/.exec(url) ?? [];
+    if (!url.startsWith(this.root)) return undefined;
+    const [, name, target = ''] = /^\/([a-z]+)(\/.*)$/.exec(url.slice(this.root.length)) ?? [];
     const provider = CASSETTE_PROVIDERS.find((one) => one === name);
     if (provider === undefined) return undefined;
     const [path = ''] = this.clean(target, headers).split('?');
@@ -222,7 +242,7 @@ export class Cassette {
 
   private miss(request: RecordedRequest, response: ServerResponse, why?: string): void {
     const nearest = this.mode === 'record' ? undefined : this.tape.nearest(request);
-    const words = [why, this.mode === 'record' ? undefined : describeMiss(this.tape.name, nearest)];
+    const words = [why, this.mode === 'record' ? undefined : describeMiss(this.tape, nearest)];
     const miss = missOf(request, words.filter((one) => one !== undefined).join('; '), nearest);
     this.misses.push(miss);
     refuse(response, 400, miss.message);
@@ -256,16 +276,30 @@ function missOf(request: RecordedRequest, why: string, nearest?: Nearest): Casse
 
 const AGAIN = 'Record again with CADRE_CASSETTES=record';
 
-function describeMiss(name: string, nearest: Nearest | undefined): string {
+const UPGRADE = 'run its tests once with CADRE_CASSETTES=upgrade, which needs no key';
+
+function warnOfEarlier(path: string): void {
+  if (warned.has(resolvePath(path))) return;
+  warned.add(resolvePath(path));
+  process.emitWarning(
+    `The cassette ${path} is from Cadre 0.7.0 or earlier, so it does not notice changed prompts. Before you change one, ${UPGRADE}`,
+    { code: 'CADRE_EARLIER_CASSETTE' },
+  );
+}
+
+function describeMiss({ name, hasSkippedRecordings }: Tape, nearest: Nearest | undefined): string {
   if (nearest === undefined) return `${name} has no recordings. ${AGAIN}`;
-  const { number, difference } = nearest;
+  const { number, part, difference } = nearest;
   if (difference === undefined) {
     return `${name} has this request fewer times than it was sent; the last one is recording ${number}. ${AGAIN}`;
   }
   const { at, recorded, asked } = difference;
+  const skipped = hasSkippedRecordings
+    ? `. Some recordings are not upgraded yet: if one is missing, ${UPGRADE}`
+    : '';
   return (
-    `${name} does not have this request. The most similar one is recording ${number}. First difference at ` +
-    `${at === '' ? 'the body' : at}: recorded ${recorded}, requested ${asked}. ${AGAIN}`
+    `${name} does not have this request. It differs from recording ${number} in ${part}. First difference at ` +
+    `${at === '' ? 'the body' : at}: recorded ${recorded}, requested ${asked}. ${AGAIN}${skipped}`
   );
 }
 

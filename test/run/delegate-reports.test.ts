@@ -9,7 +9,6 @@ import { addReportLine, splitReportLine } from '../../src/core/delegation/report
 import { limitCounts } from '../../src/core/delegation/work-report';
 import type { TaskState } from '../../src/core/event-log/state';
 import { modelAgent } from '../../src/models/model-agent';
-import { normalizeText } from '../../src/testing/compat/cassette/earlier-texts';
 import type { ScriptedReply } from '../../src/testing/scripted-model';
 import { markWithoutGuard, untrusted } from '../../src/util/untrusted';
 import { modelOfFile } from '../models/scripted';
@@ -368,10 +367,6 @@ describe('the line of a report', () => {
     const shortened = JSON.stringify(shortener.fit(prompt));
     expect(shortened).toContain('characters left out');
     expect(shortened).toContain(splitReportLine(value)[1].trim());
-  });
-
-  test('does not keep a cassette without it from matching', () => {
-    expect(normalizeText(`Result of clerk:\n${result}\n\nMore`)).toBe('Result of clerk:\nFiled.\n\nMore');
   });
 
   test('names the tools with failures first if not all fit', () => {

@@ -3,20 +3,16 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { generateText, streamText, tool } from 'ai';
+import { generateText, streamText } from 'ai';
 import { z } from 'zod';
-import { file as fileSchema } from '../../src/activities/schemas/file';
 import { isRecord } from '../../src/core/values/json';
 import { createAsk } from '../../src/models/call/ask-model';
-import { NamedRequest } from '../../src/models/file-names/named-request';
-import { DROPPED_CALL } from '../../src/models/loop/dropped-call';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
 import { callAgent } from '../../src/testing/call-agent';
 import { Cassette, type CassetteOptions } from '../../src/testing/cassette';
-import { removeDroppedCalls } from '../../src/testing/compat/cassette/earlier-dropped-calls';
 import { type Script, ScriptedModel, type ScriptedReply } from '../../src/testing/scripted-model';
-import { png } from '../files/samples';
+import { downgradeCassette } from '../support/earlier-cassette';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const KEY = 'sk-canary-0123456789abcdef';
@@ -195,7 +191,112 @@ test('an agent with tools runs from a cassette as it ran when it was recorded', 
   await replay.close();
 });
 
+describe('an answer that Cadre sends back, although the recorded version has accepted it,', () => {
+  const CALL = '{"name":"book","arguments":{}}';
+  const book = { description: 'Books', input: z.object({}), trusted: true, run: (): string => 'booked' };
+
+  /** Records a dropped call, and removes the recording of its repair. */
+  async function recordWithoutRepair(model: string): Promise<() => Promise<string>> {
+    const agent = modelAgent({
+      name: 'asker',
+      description: 'Asks',
+      instructions: 'Answer.',
+      model,
+      tools: { book },
+    });
+    const run = async (): Promise<string> => (await callAgent(agent, 'Book.')).output;
+    const record = await recording(({ call }) => (call === 1 ? CALL : 'ok'));
+    await run();
+    await record.close();
+    const file = JSON.parse(written()) as { exchanges: unknown[] };
+    writeFileSync(path, JSON.stringify({ ...file, exchanges: file.exchanges.slice(0, 1) }));
+    return run;
+  }
+
+  test.each(['openai/own', 'anthropic/own'])(
+    'is repeated by %s, also in an earlier cassette',
+    async (model) => {
+      const run = await recordWithoutRepair(model);
+      for (const _format of [2, 1]) {
+        const replay = await replaying();
+        expect(await run()).toBe(CALL);
+        await replay.close();
+        downgradeCassette(path);
+      }
+    },
+  );
+
+  test('goes to the provider in the mode `auto`', async () => {
+    const run = await recordWithoutRepair('openai/own');
+    const both = await Cassette.open(path, { mode: 'auto' });
+    use(both);
+    expect(await run()).toBe('ok');
+    await both.close();
+  });
+});
+
 describe('a cassette of an earlier version', () => {
+  /** Records `answer 1`, `answer 2` and so on. */
+  async function recordEarlier(...prompts: string[]): Promise<void> {
+    const record = await recording(count());
+    for (const prompt of prompts) await ask(prompt);
+    await record.close();
+    downgradeCassette(path);
+  }
+
+  test('gives the reply to the most similar request, and warns once', async () => {
+    await recordEarlier('From Rome to Oslo?', 'From Oslo to Rome?');
+    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    try {
+      await (await replaying()).close();
+      const replay = await replaying();
+      expect([await ask('Say: From Oslo to Rome?'), await ask('Say: From Rome to Oslo?')]).toEqual([
+        'answer 2',
+        'answer 1',
+      ]);
+      await replay.close();
+      expect(warn.mock.calls).toEqual([
+        [expect.stringContaining('CADRE_CASSETTES=upgrade'), { code: 'CADRE_EARLIER_CASSETTE' }],
+      ]);
+    } finally {
+      warn.mockRestore();
+    }
+  });
+
+  test('is upgraded without a key, and keeps the recordings of other tests for a later upgrade', async () => {
+    await recordEarlier('One?', 'Two?');
+    const first = await replaying({ mode: 'upgrade' });
+    expect(await ask('Say: One?')).toBe('answer 1');
+    await first.close();
+    const partial = await replaying();
+    await expect(ask('Say: Two?')).rejects.toThrow('not upgraded yet');
+    await expect(partial.close()).rejects.toThrow('does not have this request');
+    const second = await replaying({ mode: 'upgrade' });
+    expect(await ask('Say: Two?')).toBe('answer 2');
+    await second.close();
+    const replay = await replaying();
+    expect([await ask('Say: Two?'), await ask('Say: One?')]).toEqual(['answer 2', 'answer 1']);
+    await replay.close();
+  });
+
+  test('is unchanged if its upgrade has a miss', async () => {
+    await recordEarlier('One?');
+    const before = written();
+    const upgrade = await replaying({ mode: 'upgrade' });
+    await ask('One?');
+    await expect(ask('Two?')).rejects.toThrow('does not have this request');
+    await expect(upgrade.close()).rejects.toThrow('does not have this request');
+    expect(written()).toBe(before);
+  });
+
+  test('lets the mode `auto` record a changed request', async () => {
+    await recordEarlier('One?');
+    const both = await Cassette.open(path, { mode: 'auto' });
+    use(both);
+    expect([await ask('Two?'), await ask('One?')]).toEqual(['answer 2', 'answer 1']);
+    await both.close();
+  });
+
   const asker = { name: 'asker', description: 'an agent', instructions: 'Answer.' } as const;
 
   test('can answer OpenAI models with recordings of Chat Completions', async () => {
@@ -212,6 +313,7 @@ describe('a cassette of an earlier version', () => {
     const record = await recording(() => 'ok');
     await (await post(record, body)).text();
     await record.close();
+    downgradeCassette(path);
     const replay = await replaying();
     const { output } = await callAgent(modelAgent({ ...asker, model: 'openai/own' }), 'Hello?');
     expect(output).toBe('ok');
@@ -224,53 +326,11 @@ describe('a cassette of an earlier version', () => {
     await callAgent(agent, 'Where?');
     await callAgent(agent, 'Check: One moment.Rome');
     await record.close();
+    downgradeCassette(path);
     const replay = await replaying();
     const { output } = await callAgent(agent, 'Where?');
     expect((await callAgent(agent, `Check: ${output}`)).output).toBe('Rome');
     await replay.close();
-  });
-
-  describe('with a dropped call', () => {
-    const CALL = '{"name":"book","arguments":{}}';
-    const BOOK: ScriptedReply = { kind: 'answer', toolCalls: [{ name: 'book', input: {} }] };
-    const book = { description: 'Books', input: z.object({}), trusted: true, run: (): string => 'booked' };
-    const check = (text: string): string | undefined => (text === 'ok' ? undefined : 'Wrong');
-
-    test.each<[string, object, ScriptedReply[], string]>([
-      ['openai/own', {}, [CALL], CALL],
-      ['anthropic/own', {}, [CALL], CALL],
-      ['openai/own', { check }, [CALL, 'ok'], 'ok'],
-      ['openai/own', { maxOutputTokens: 200 }, [BOOK, { ...BOOK, text: 'So', finish: 'length' }, 'ok'], 'ok'],
-    ])('end as they did in 0.6.0 (%#)', async (model, options, replies, expected) => {
-      const agent = modelAgent({ ...asker, model, tools: { book }, ...options });
-      const record = await recording(() => replies.shift() ?? 'unexpected');
-      // With this variable, Cadre sends the requests of 0.6.0.
-      process.env['CADRE_FLAT_CALLS'] = '1';
-      await callAgent(agent, 'Book.');
-      delete process.env['CADRE_FLAT_CALLS'];
-      await record.close();
-      writeFileSync(path, readFileSync(path, 'utf8').replace(/"revision": \d+/g, '"revision": 3'));
-      const replay = await replaying();
-      expect((await callAgent(agent, 'Book.')).output).toBe(expected);
-      await replay.close();
-    });
-
-    test('match a later request that quotes the answer', () => {
-      const quote = (...paragraphs: string[]): object => ({
-        messages: [{ role: 'user', content: ['clerk said:\nHello', ...paragraphs].join('\n\n') }],
-      });
-      const said = `clerk said:\n${CALL}`;
-      const reminder = `The user said:\nYour last answer was not used: ${DROPPED_CALL}. Call it.`;
-      expect(removeDroppedCalls(quote(said, reminder, said, reminder, said))?.body).toEqual(quote(said));
-    });
-
-    test('do not stop a new recording from asking the provider again', async () => {
-      const replies = [CALL, 'ok'];
-      const record = await recording(() => replies.shift() ?? 'unexpected', { mode: 'auto' });
-      const agent = modelAgent({ ...asker, model: 'openai/own', tools: { book } });
-      expect((await callAgent(agent, 'Book.')).output).toBe('ok');
-      await record.close();
-    });
   });
 
   test.each(['openai/row', 'anthropic/row'])(
@@ -285,6 +345,7 @@ describe('a cassette of an earlier version', () => {
       const record = await recording(() => 'ok');
       await send(() => undefined);
       await record.close();
+      downgradeCassette(path);
       const replay = await replaying();
       expect((await send('ifRequired')).content).toMatchObject([{ text: 'ok' }]);
       await replay.close();
@@ -311,6 +372,7 @@ describe('a cassette of an earlier version', () => {
     const file = JSON.parse(written()) as { exchanges: { request: { body: Record<string, unknown> } }[] };
     for (const { request } of file.exchanges) request.body['response_format'] = format;
     writeFileSync(path, JSON.stringify(file));
+    downgradeCassette(path);
     const replay = await replaying();
     process.env['CADRE_MODEL_URL'] = replay.compatible;
     expect((await callAgent(agent, 'Where?')).output).toEqual({ city: 'Rome' });
@@ -331,6 +393,7 @@ describe('a cassette of an earlier version', () => {
     };
     for (const { request } of file.exchanges) request.body.text.format = { type: 'json_object' };
     writeFileSync(path, JSON.stringify(file));
+    downgradeCassette(path);
     const replay = await replaying();
     expect((await callAgent(agent, 'Where?')).output).toEqual({ town: 'Rome' });
     await replay.close();
@@ -357,11 +420,11 @@ describe('the mode', () => {
     await cassette.close();
   });
 
-  test('must be one of the three', async () => {
+  test('must be one of the four', async () => {
     process.env['CADRE_CASSETTES'] = 'on';
     await expect(Cassette.open(path)).rejects.toMatchObject({
       type: 'InputInvalid',
-      message: expect.stringContaining('replay, record, auto, got "on"') as string,
+      message: expect.stringContaining('replay, record, auto, upgrade, got "on"') as string,
     });
   });
 
@@ -387,7 +450,7 @@ describe('the mode', () => {
     const both = await replaying({ mode: 'auto' });
     expect(await ask('One?')).toBe('first');
     await expect(ask('Two?')).rejects.toThrow('OPENAI_API_KEY');
-    await expect(both.close()).rejects.toThrow('The most similar one is recording 1');
+    await expect(both.close()).rejects.toThrow('It differs from recording 1');
   });
 
   test('`record` calls the provider even if another cassette was opened before', async () => {
@@ -483,6 +546,7 @@ describe('a missing request', () => {
     expect((await post(replay, conversation('It has come.'))).status).toBe(400);
     expect(replay.misses[0]?.nearest).toEqual({
       number: 2,
+      part: 'the input or a message',
       difference: {
         at: 'messages[1].content',
         recorded: '"…a fine lamp. It has not come."',
@@ -491,7 +555,7 @@ describe('a missing request', () => {
     });
     await expect(replay.close()).rejects.toThrow(
       new Error(
-        'No reply to POST /chat/completions of openai: clerk.json does not have this request. The most similar one is recording 2. First difference at messages[1].content: ' +
+        'No reply to POST /chat/completions of openai: clerk.json does not have this request. It differs from recording 2 in the input or a message. First difference at messages[1].content: ' +
           'recorded "…a fine lamp. It has not come.", requested "…a fine lamp. It has come.". Record again with CADRE_CASSETTES=record',
       ),
     );
@@ -522,7 +586,7 @@ describe('the cassette file', () => {
     await expect(Cassette.open(path)).rejects.toThrow('Record it with CADRE_CASSETTES=record');
     folder.write('cassettes/clerk.json', '{"cassette":1,"exchanges":[{"request":{}}]}');
     await expect(Cassette.open(path)).rejects.toThrow('clerk.json is not a cassette');
-    folder.write('cassettes/clerk.json', '{"cassette":2,"exchanges":[]}');
+    folder.write('cassettes/clerk.json', '{"cassette":3,"exchanges":[]}');
     await expect(Cassette.open(path)).rejects.toThrow('clerk.json is not a cassette');
   });
 
@@ -650,95 +714,3 @@ describe('the cassette file', () => {
     expect(existsSync(path)).toBe(false);
   });
 });
-
-test('a recording with a generated goal in its prompt replays for the prompt without it', async () => {
-  const agent = modelAgent({
-    name: 'clerk',
-    description: 'Answers',
-    instructions: 'Answer.',
-    model: 'openai/scripted',
-  });
-  const goal = 'article: topic "tides"';
-  const record = await recording(() => 'Twice a day.');
-  await callAgent(agent, 'tides', { goal });
-  await record.close();
-  const replay = await replaying();
-  expect((await callAgent(agent, 'tides', { goal, generatedGoal: true })).output).toBe('Twice a day.');
-  await replay.close();
-});
-
-test('a cassette that was recorded without prompt caching still matches', async () => {
-  const converse = async (): Promise<string | undefined> => {
-    const read = { description: 'Reads', input: z.object({}), run: () => 'text' };
-    const agent = modelAgent({
-      name: 'reader',
-      description: 'Reads',
-      model: 'anthropic/claude-sonnet-4-6',
-      instructions: 'Read.',
-      tools: { read },
-    });
-    return (await callAgent(agent, {})).output;
-  };
-  const record = await recording(({ turn }) =>
-    turn === 1 ? { kind: 'answer', toolCalls: [{ name: 'read', input: {} }] } : 'done',
-  );
-  await converse();
-  await record.close();
-  const text = readFileSync(path, 'utf8');
-  expect(text).toContain('cache_control');
-  writeFileSync(
-    path,
-    JSON.stringify(JSON.parse(text), (key, value: unknown) => (key === 'cache_control' ? undefined : value)),
-  );
-  const replay = await Cassette.open(path, { mode: 'replay' });
-  use(replay);
-  expect(await converse()).toBe('done');
-  await replay.close();
-});
-
-test.each(['openai/gpt-6-luna', 'anthropic/claude-haiku-4-5', 'compatible/local'])(
-  'a recording of %s without names of files matches, unless a file field has changed',
-  async (model) => {
-    const run = async (cassette: Cassette, description: string) => {
-      process.env['CADRE_MODEL_URL'] = cassette.compatible;
-      const picture = { type: 'image-data', data: png().toString('base64'), mediaType: 'image/png' } as const;
-      const input = z.object({
-        scans: z.array(fileSchema().describe(description)),
-        cover: fileSchema().nullable(),
-      });
-      const agent = modelAgent({
-        name: 'clerk',
-        description: 'For tests',
-        instructions: 'Help.',
-        model,
-        prompt: () => [{ type: 'file', data: btoa('{}'), mediaType: 'application/json' }],
-        tools: {
-          keep: { description: 'Keeps', input, run: () => 'kept' },
-          print: { description: 'Prints', input: fileSchema(), run: () => 'printed' },
-          shoot: tool({
-            inputSchema: z.object({}),
-            execute: () => 'shot',
-            toModelOutput: () => ({ type: 'content', value: [picture] }),
-          }),
-        },
-      });
-      try {
-        return (await callAgent(agent, 'Go')).output;
-      } finally {
-        await cassette.close();
-      }
-    };
-    provider = await ScriptedModel.start(({ turn }) =>
-      turn === 1 ? { kind: 'answer', toolCalls: [{ name: 'shoot', input: {} }] } : 'Done.',
-    );
-    atProvider(provider.url);
-    process.env['CADRE_MODEL_URL'] = provider.url;
-    const cassette = await Cassette.open(path, { mode: 'record' });
-    use(cassette);
-    const asReleased = jest.spyOn(NamedRequest, 'of').mockResolvedValue(undefined);
-    await run(cassette, 'A scan').finally(() => asReleased.mockRestore());
-    expect(readFileSync(path, 'utf8')).not.toContain('File name');
-    expect(await run(await replaying(), 'A scan')).toBe('Done.');
-    await expect(run(await replaying(), 'A photo')).rejects.toThrow(/clerk\.json/);
-  },
-);

@@ -8,6 +8,7 @@ import type { Role } from './role';
 import { policiesOf } from '../saga/pin';
 import { type RosterDependencies, makeRoster, readWorkload } from './roster';
 import { hasCandidate, sharedSkills } from './candidates';
+import { wording } from '../../util/wording';
 
 type Choice = Omit<AssignOutcome, 'term' | 'decisions'>;
 
@@ -22,7 +23,7 @@ export function assignActivity(
   return leaderActivity(dependencies, 'name another agent', async (request: AssignRequest, leaderAgents) => {
     if (!leaderAgents.has('assigner')) return assignBySkills(request, dependencies);
     const { gated = [], workload: _inRoster, ...shown } = request;
-    // Cassettes contain the whole roster, so the gated agents stay in it.
+    // Cassettes compare the whole roster, so the gated agents stay in it.
     const roster = await leaderAgents.readRoster();
     // Recorded calls of a model have the failure in their key.
     const failure = omitErrorFields(request.failure);
@@ -55,7 +56,10 @@ function withPolicy(choice: Choice, { agents }: RosterDependencies): Choice {
 function makeAssignerRole({ tried }: AssignRequest, roster: Roster): Role<Choice> {
   const others = roster.agents.map(({ name }) => name).filter((name) => !tried.includes(name));
   return {
-    rules: `You choose who takes over a failed step. \`agent\` must be absent, null or one of these names: ${JSON.stringify(others)}`,
+    rules: wording(
+      `You choose who takes over a failed step. \`agent\` must be absent, null or one of these names: ${JSON.stringify(others)}`,
+      { role: 'assigner', agents: others },
+    ),
     read: (output) => choiceOf(output, others),
   };
 }

@@ -20,6 +20,7 @@ import type { Roster } from '../../core/attempt/policy';
 import type { Role } from './role';
 import { warnOfLimitedVoters } from './role-limits';
 import { warnOfMissingInputs } from './warn-of-roster';
+import { wording } from '../../util/wording';
 
 type CheckedPlan = Pick<PlanOutcome, 'plan' | 'policies'>;
 
@@ -71,11 +72,15 @@ function checkPlan(output: unknown, { agents }: LeaderDependencies): CheckedPlan
 }
 
 function makePlannerRole({ agents }: Roster, dependencies: LeaderDependencies): Role {
+  const names = agents.map(({ name }) => name);
   const rules = [
     'You plan a task. Each step needs a different id of up to 63 letters, digits, ".", "_" or "-".',
-    `A step can name only these agents, in this spelling: ${JSON.stringify(agents.map(({ name }) => name))}`,
+    `A step can name only these agents, in this spelling: ${JSON.stringify(names)}`,
   ];
-  return { rules: rules.join('\n'), read: (output) => checkPlan(output, dependencies) };
+  return {
+    rules: wording(rules.join('\n'), { role: 'planner', agents: names }),
+    read: (output) => checkPlan(output, dependencies),
+  };
 }
 
 /** Returns a plan that is not checked yet, and its author. */

@@ -5,6 +5,7 @@
 import { type Ballot, ballotOf } from '../../core/task/vote';
 import { CHOICES_OF_OTHERS } from '../../core/prompts/role-texts';
 import { untrusted } from '../../util/untrusted';
+import { wording } from '../../util/wording';
 
 export interface Role<Result = unknown> {
   /** The rules, worded for a model. */
@@ -32,7 +33,11 @@ export function makeVoterRole(
     'You cast one ballot in a vote. If you answer in plain text, write your choice alone.',
     describeChoices(choices, inputFrom),
   ];
-  return { rules: rules.join('\n'), acceptsText: true, read: (output) => ballotOf(output, choices) };
+  return {
+    rules: wording(rules.join('\n'), { role: 'voter', choices }),
+    acceptsText: true,
+    read: (output) => ballotOf(output, choices),
+  };
 }
 
 export function describeChoices(

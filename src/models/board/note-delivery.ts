@@ -11,6 +11,7 @@ import { type BoardContent, type PostedNote, isShown, toView } from '../../core/
 import { NEW_NOTES, WITHDRAWN_NOTES } from '../../core/prompts/board-texts';
 import { untrusted } from '../../util/untrusted';
 import type { Conversing } from '../loop/transcript';
+import { markNote } from '../call/conversation-wordings';
 
 /** Time in ms after which the model continues without the board's answer. */
 const READ_TIME_LIMIT = 5000;
@@ -45,7 +46,7 @@ export class NoteDelivery {
     if (added.length === 0 && withdrawn.length === 0) return false;
     tools.trust.noteAgentText(ORIGIN);
     const paragraphs = [...formatNotes(WITHDRAWN_NOTES, withdrawn), ...formatNotes(NEW_NOTES, added)];
-    transcript.addText(paragraphs.join('\n\n'), this.endsWithUser());
+    transcript.addText(markNote(paragraphs.join('\n\n')), this.endsWithUser());
     return true;
   }
 

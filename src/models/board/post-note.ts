@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import type { AnyTools, ModelTool } from '../tools/model-tools';
 import type { WithBoard } from '../../activities/board/board';
+import { fixedWording, wording } from '../../util/wording';
 
 export const POST_NOTE = 'postNote';
 const TEXT_MAXIMUM_LENGTH = 1000;
@@ -9,15 +10,16 @@ const TEXT_MAXIMUM_LENGTH = 1000;
 const input = z.object({ text: z.string().trim().min(1).max(TEXT_MAXIMUM_LENGTH) });
 
 const postNote: ModelTool<z.infer<typeof input>, WithBoard> = {
-  description:
+  description: fixedWording(
     'Tells the other agents that work on this task a finding, or what you are working on. Their notes come to you without a call.',
+  ),
   input,
   // A note changes nothing outside the task, and its readers get it as untrusted text.
   effect: 'read',
   trusted: true,
   async run({ text }, { board }) {
     await board.post(text);
-    return 'Posted.';
+    return wording('Posted.', { outcome: 'posted' });
   },
 };
 

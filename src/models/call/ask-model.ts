@@ -24,6 +24,7 @@ import { wellFormed } from '../providers/well-formed';
 import { refusalIn, refusalAnswer } from '../output/refusal';
 import { type OnPiece, isNotStreamed, refusesToStream, streamed } from '../streams/streamed';
 import { withWholeSchemas } from '../tools/tool-schema';
+import { flushWordings } from '../../util/wording';
 
 /**
  * Returns a function that sends requests to `model`. `name` is its `provider/model`. With `onPiece`, answers
@@ -45,6 +46,7 @@ export function createAsk(
   const complete: Ask = async (params) => {
     const readable = withToolsAsText({ ...params, prompt: wellFormed(params.prompt) }, model.provider);
     const request = withReasoning(withGrammarSchemas(withWholeSchemas(readable), model.provider));
+    await flushWordings();
     const answer = await ask(withPromptCaching(request, model.provider, name));
     return noteStatedCost(withDetails(withInputs(finished(answer, params.maxOutputTokens))), name);
   };

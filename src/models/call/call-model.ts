@@ -66,6 +66,7 @@ import { type PricedCall, priceCall } from './price-call';
 import { type LiveResponse, type OpenModel, receiveAnswer, sendCall } from './send-call';
 import { recordUnparsable, throwIfUnparsable } from './unparsable-answer';
 import { filterWarnings } from './warnings';
+import { markConversation } from './conversation-wordings';
 
 type Answer = LanguageModelV3GenerateResult;
 type Request = LanguageModelV3CallOptions;
@@ -289,6 +290,7 @@ export class ModelCalls {
       if (isContent(part)) model.hangTimer?.refresh();
     };
     const { context, transcript, stream } = this.conversation;
+    markConversation(this.conversation);
     const { holdsText } = this;
     const mustHold = makeHoldTest(this.conversation);
     const reader = holdsText && model.stream === true ? { ...model, stream: (): void => undefined } : model;

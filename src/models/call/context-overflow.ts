@@ -16,6 +16,7 @@ import { splitFiles } from '../file-tokens/split-files';
 import { firstCharacters, lastCharacters } from '../../core/text/one-line';
 import { splitReportLine } from '../../core/delegation/report-line';
 import { CHARACTERS_PER_TOKEN_MAXIMUM } from '../providers/cut-prompt';
+import { wording } from '../../util/wording';
 
 /**
  * Maximum length of a tool result in characters, for results that the model has not seen yet (`latest`) and
@@ -144,7 +145,8 @@ function shorter(result: string, room: number): string {
   if (text.length <= room) return result;
   const end = Math.min(200, Math.floor(room / 4));
   const left = text.length - room;
-  return `${firstCharacters(text, room - end)}\n[${left} characters left out]\n${lastCharacters(text, end)}${report}`;
+  const note = wording(`[${left} characters left out]`, { leftOut: left });
+  return `${firstCharacters(text, room - end)}\n${note}\n${lastCharacters(text, end)}${report}`;
 }
 
 /** Length of the prompt as JSON, without files. */

@@ -24,6 +24,7 @@ import {
   listGatedDelegates,
 } from './delegates';
 import { toolInput } from './tool-input';
+import { fixedWording, wording } from '../../util/wording';
 
 type Workspace = { readonly version: StoredFolder } | undefined;
 
@@ -104,7 +105,10 @@ function makeStartTool(
   gatedAgents: readonly string[] = [],
 ): SdkTool {
   return {
-    description: `${agent.description}\nRuns as a background job, and returns its id at once. A notice in a later turn reports its end, so do not wait for it.`,
+    description: fixedWording(
+      `${agent.description}\nRuns as a background job, and returns its id at once. A notice in a later turn reports its end, so do not wait for it.`,
+      { job: agent.description },
+    ),
     inputSchema: toolInput(agent, false, workspace).inputSchema,
     ...omitUndefined({ allowWritesAfterUntrusted }),
     trusted: true,
@@ -125,7 +129,9 @@ function makeControls(exempt?: readonly string[]): Record<string, SdkTool> {
   const { jsonSchema } = aiSdk();
   return {
     [LIST_JOBS]: {
-      description: 'Lists the background jobs of this conversation with their status, oldest first.',
+      description: fixedWording(
+        'Lists the background jobs of this conversation with their status, oldest first.',
+      ),
       inputSchema: jsonSchema({ type: 'object', properties: {} }),
       effect: 'read',
       trusted: true,
@@ -135,10 +141,10 @@ function makeControls(exempt?: readonly string[]): Record<string, SdkTool> {
           .map(({ id, name, status }) => ({ job: id, name, status })),
     },
     [CANCEL_JOB]: {
-      description: 'Cancels a background job of this conversation.',
+      description: fixedWording('Cancels a background job of this conversation.'),
       inputSchema: jsonSchema({
         type: 'object',
-        properties: { job: { type: 'string', description: 'The id of the job' } },
+        properties: { job: { type: 'string', description: fixedWording('The id of the job') } },
         required: ['job'],
       }),
       trusted: true,
@@ -152,7 +158,9 @@ function makeControls(exempt?: readonly string[]): Record<string, SdkTool> {
         if (job === undefined)
           throw new Error(`Expected \`job\` to be the id of a job of this conversation. Call ${LIST_JOBS}.`);
         if (!isOpenJob(job)) throw new Error(`The job has already ended. Its status is ${job.status}.`);
-        return 'The cancellation is requested. A notice will report the end of the job.';
+        return wording('The cancellation is requested. A notice will report the end of the job.', {
+          outcome: 'cancelled',
+        });
       },
     },
   };
@@ -177,6 +185,8 @@ function outsideThread(owner: string, name: string): Error {
 
 function afterNotice(name: string): Error {
   return new Error(
-    `The job ${name} did not start, because the answer to a notice starts no jobs. Ask the user.`,
+    wording(`The job ${name} did not start, because the answer to a notice starts no jobs. Ask the user.`, {
+      refusedBy: 'notice',
+    }),
   );
 }

@@ -7,8 +7,12 @@ import { aiSdk } from '../ai-sdk';
 import { convertOrWarn } from '../schemas/model-schema';
 import { checked } from '../tools/model-tools';
 import { type StoredFolder, isFolderSchema } from '../../core/values/stored-folder';
+import { fixedWording } from '../../util/wording';
 
-const REQUEST = { type: 'string', description: 'The request, with all facts that the agent needs' };
+const REQUEST = {
+  type: 'string',
+  description: fixedWording('The request, with all facts that the agent needs'),
+};
 
 /**
  * Returns the schema of an agent's tool, and the function that reads the agent's input from a tool call. Providers

@@ -1,3 +1,5 @@
+import { wording } from '../../util/wording';
+
 const TOOL_NAME_LENGTH = 64;
 
 /** Returns the name of the tool that calls `agent`, or hands the conversation to it. */
@@ -6,5 +8,5 @@ export function makeToolName(agent: string, isHandoff: boolean): string {
 }
 
 export function formatHandoffResult(agent: string): string {
-  return `${agent} continues the conversation.`;
+  return wording(`${agent} continues the conversation.`, { handoff: agent });
 }

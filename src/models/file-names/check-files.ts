@@ -8,6 +8,7 @@ import type { Conversing } from '../loop/transcript';
 import type { AiTool } from '../tools/tool-types';
 import { type FileValue, listFileValues, readFileSchema } from './file-fields';
 import { isFileReference, matchName, nameFile } from './find-files';
+import { markInputError } from '../tools/model-tools';
 
 const NAMES_LISTED = 50;
 
@@ -32,7 +33,9 @@ export async function withFileChecks(
         const problem = result.success
           ? await describeMissing(values, listShown(), conversation)
           : describeUnresolved(values, listShown());
-        return problem === undefined ? result : { success: false, error: new Error(problem) };
+        if (problem === undefined) return result;
+        markInputError(problem, { outcome: 'unknownFile' });
+        return { success: false, error: new Error(problem) };
       },
     });
     checked[name] = { ...tool, inputSchema } as AiTool;

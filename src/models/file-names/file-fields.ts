@@ -4,6 +4,7 @@ import { fileFieldOf } from '../../core/values/file-field';
 import { isRecord, valueAt } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import type { AiTool } from '../tools/tool-types';
+import { fixedWording } from '../../util/wording';
 
 type Schema = Record<string, unknown>;
 
@@ -16,11 +17,11 @@ export interface FileValue {
   readonly takesText: boolean;
 }
 
-/** Cassettes recognise this schema by its description. */
 export const NAME_SCHEMA = {
   type: 'string',
-  description:
+  description: fixedWording(
     'The name of a file in this conversation. Prefer this form. If files share a name, add # and the first 8 digits of the hash, as in scan.pdf#0a1b2c3d.',
+  ),
 } as const;
 
 function isFileSchema(schema: unknown): schema is Schema {

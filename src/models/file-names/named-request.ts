@@ -14,6 +14,7 @@ import { findStoredFile } from '../prompts/file-parts';
 import { convertPart } from '../providers/convert-files';
 import { allowNames, hasFileField, mapFileValues } from './file-fields';
 import { findReferences, matchName, nameFile } from './find-files';
+import { wording } from '../../util/wording';
 
 type Request = LanguageModelV3CallOptions;
 type Message = LanguageModelV3Message;
@@ -107,7 +108,10 @@ export class NamedRequest {
     for (const part of parts) {
       const file = findStoredFile(part) ?? (await this.addContent(convertPart(part) as ContentPart));
       if (file !== undefined && !quoted.includes(nameFile(file)))
-        labelled.push({ type: 'text' as const, text: `[File name: ${nameFile(file)}]` });
+        labelled.push({
+          type: 'text' as const,
+          text: wording(`[File name: ${nameFile(file)}]`, { file: nameFile(file) }),
+        });
       labelled.push(part);
     }
     return labelled;

@@ -2,6 +2,7 @@
 import type { ModelMessage } from 'ai';
 import { UNTRUSTED_RULE, holdsMarks } from '../../util/untrusted';
 import type { Conversation, LoopSettings } from './conversation-options';
+import { wording } from '../../util/wording';
 
 export type Instructions = LoopSettings['instructions'];
 
@@ -18,7 +19,7 @@ export function listParagraphs(
   messages: readonly ModelMessage[],
 ): string[] {
   const hasMarks = hasTools || hasMarkedInstructions || holdsMarks(JSON.stringify(messages));
-  return [...system, ...(hasMarks ? [UNTRUSTED_RULE] : [])];
+  return [...system, ...(hasMarks ? [wording(UNTRUSTED_RULE)] : [])];
 }
 
 /** Adds the paragraphs that a hook has left out of its instructions. */
@@ -36,7 +37,7 @@ export function withMissingParagraphs(
 /** `reason`: a result of `lastCallReason`. */
 export function withLastCallRule(instructions: Instructions, reason: string): Instructions {
   const rule = `You cannot call tools any more, since ${reason}. Answer now with what you know, and say what is missing.`;
-  return withParagraphs(instructions, [rule]);
+  return withParagraphs(instructions, [wording(rule)]);
 }
 
 export function withParagraphs(instructions: Instructions, paragraphs: readonly string[]): Instructions {

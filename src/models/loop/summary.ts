@@ -5,6 +5,7 @@ import { firstCharacters } from '../../core/text/one-line';
 import type { StoredFile } from '../../core/values/stored-file';
 import { FILE_LIST, addFileList } from '../file-names/summary-files';
 import type { LoopSettings } from './conversation-options';
+import { wording } from '../../util/wording';
 
 /** The settings that decide where a request goes, and what its provider may keep. */
 export type Route = Pick<LoopSettings, 'model' | 'providerOptions' | 'headers'>;
@@ -53,12 +54,12 @@ export async function summarise(
   for (let length = Math.max(Math.ceil(first), FIRST_CHUNK_MINIMUM_LENGTH); rest !== ''; ) {
     const chunk = firstCharacters(rest, length) || rest;
     const prompt = [
-      ...(task === undefined ? [] : [untrusted('task', task)]),
-      ...(merged === '' ? [] : [untrusted('earlier summary', merged)]),
-      untrusted('conversation', chunk),
+      ...(task === undefined ? [] : [wording(untrusted('task', task))]),
+      ...(merged === '' ? [] : [wording(untrusted('earlier summary', merged), { summary: merged })]),
+      quoteChunk(chunk),
     ];
     try {
-      merged = await ask(instructions, prompt.join('\n\n'));
+      merged = await ask(wording(instructions, { request: 'summary' }), prompt.join('\n\n'));
       rest = rest.slice(chunk.length);
     } catch (error) {
       if (!isOverflow(error) || chunk.length <= CHUNK_MINIMUM_LENGTH) throw error;
@@ -66,4 +67,12 @@ export async function summarise(
     }
   }
   return addFileList(merged, earlier, files);
+}
+
+/** A cassette compares the text, but not the marks around it. */
+function quoteChunk(text: string): string {
+  const marked = untrusted('conversation', text);
+  wording(marked.slice(0, marked.indexOf('\n')));
+  wording(marked.slice(marked.lastIndexOf('\n') + 1));
+  return marked;
 }

@@ -1,4 +1,5 @@
 /** The paragraph of the instructions that shows a user's memory. Records have it as text, so it can also be parsed. */
+import { wording } from '../../util/wording';
 
 /** The first line of the paragraph. */
 export const MEMORY_RULE =
@@ -15,7 +16,7 @@ export interface MemoryParagraph {
 }
 
 export function formatMemory({ lines, hasHidden, deleted = [] }: MemoryParagraph): string {
-  return [
+  const paragraph = [
     MEMORY_RULE,
     lines.length === 0 && !hasHidden && 'It is empty.',
     lines.length > 0 &&
@@ -26,6 +27,7 @@ export function formatMemory({ lines, hasHidden, deleted = [] }: MemoryParagraph
   ]
     .filter(Boolean)
     .join('\n');
+  return wording(paragraph, { facts: lines, hasHidden, deleted });
 }
 
 export function parseMemory(paragraph: string): MemoryParagraph {

@@ -21,6 +21,7 @@ import { formatMemory } from './memory-paragraph';
 import { searchFacts } from './search-facts';
 import { type Json, isRecord, valueAt } from '../../core/values/json';
 import { refuseUnknown } from '../../activities/definition/policy-fields';
+import { wording } from '../../util/wording';
 
 interface Fact {
   readonly id: string;
@@ -106,8 +107,9 @@ function recordFacts<Result>(
 /** `chat`: present if later turns get the messages of this step. */
 export function makeMemoryTools(per: string, run: ToolRun, chat?: ChatMemory): AnyTools {
   const remember: ModelTool<z.infer<typeof REMEMBER>> = {
-    description:
+    description: wording(
       'Saves one fact about the user for later conversations. Write a short sentence that needs no context.',
+    ),
     input: REMEMBER,
     ...MEMORY_RIGHTS.remember,
     async run({ fact }, { knowledge }) {
@@ -119,25 +121,35 @@ export function makeMemoryTools(per: string, run: ToolRun, chat?: ChatMemory): A
       const id = identify(fact);
       const result = `Saved as ${id}.`;
       const isNewInChat = chat !== undefined && !chat.has(id);
-      return isNewInChat ? result + NOT_REPEATED : result;
+      return wording(isNewInChat ? result + NOT_REPEATED : result, { saved: id });
     },
   };
   const recall: ModelTool<z.infer<typeof RECALL>> = {
-    description: 'Searches the saved facts about the user by words. An empty query returns the newest facts.',
+    description: wording(
+      'Searches the saved facts about the user by words. An empty query returns the newest facts.',
+    ),
     input: RECALL,
     ...MEMORY_RIGHTS.recall,
     async run({ query }, { knowledge }) {
       const found = searchFacts(await readFacts(knowledge.per(per)), query);
       const more =
-        found.length > RECALLED_MAXIMUM ? [`${found.length - RECALLED_MAXIMUM} more facts match.`] : [];
+        found.length > RECALLED_MAXIMUM
+          ? [
+              wording(`${found.length - RECALLED_MAXIMUM} more facts match.`, {
+                more: found.length - RECALLED_MAXIMUM,
+              }),
+            ]
+          : [];
       return (
         [...found.slice(0, RECALLED_MAXIMUM).map(formatFact), ...more].join('\n') ||
-        'No fact has these words.'
+        wording('No fact has these words.', { outcome: 'noFacts' })
       );
     },
   };
   const forget: ModelTool<z.infer<typeof FORGET>> = {
-    description: 'Deletes a saved fact by its id. To correct a fact, delete it and save the new one.',
+    description: wording(
+      'Deletes a saved fact by its id. To correct a fact, delete it and save the new one.',
+    ),
     input: FORGET,
     ...MEMORY_RIGHTS.forget,
     async run({ id }, { knowledge }) {
@@ -146,7 +158,7 @@ export function makeMemoryTools(per: string, run: ToolRun, chat?: ChatMemory): A
       if (found.length === 0) throw new Error('No fact has this id. Find its id with recall');
       for (const { value, isTrusted } of found)
         await user.set(isTrusted ? FACTS : UNTRUSTED_FACTS).remove(value);
-      return 'Deleted.';
+      return wording('Deleted.', { outcome: 'deleted' });
     },
   };
   return { remember, recall, forget };

@@ -9,12 +9,14 @@ import type {
   LanguageModelV3GenerateResult,
   LanguageModelV3Prompt,
 } from '@ai-sdk/provider';
+import { fixedWording, wording } from '../../util/wording';
 
 /** Asks a model for one answer. */
 export type Ask = (params: LanguageModelV3CallOptions) => PromiseLike<LanguageModelV3GenerateResult>;
 
-export const ANSWER_DESCRIPTION =
-  'Gives your answer. Call it last and alone, when you need no other tool any more.';
+export const ANSWER_DESCRIPTION = fixedWording(
+  'Gives your answer. Call it last and alone, when you need no other tool any more.',
+);
 
 /** Providers that support a schema and tools in one request. */
 const TAKES_BOTH = /^(openai|azure|gateway)\b|\banthropic\b/;
@@ -60,7 +62,9 @@ function answerTool(
 }
 
 function withRule(prompt: LanguageModelV3Prompt, name: string): LanguageModelV3Prompt {
-  const rule = `Use the other tools first for what you do not know. Then give the JSON as the input of the tool "${name}".`;
+  const rule = wording(
+    `Use the other tools first for what you do not know. Then give the JSON as the input of the tool "${name}".`,
+  );
   const [first, ...others] = prompt;
   if (first?.role !== 'system') return [{ role: 'system', content: rule }, ...prompt];
   return [{ ...first, content: `${first.content}\n\n${rule}` }, ...others];

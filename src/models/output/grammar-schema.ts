@@ -48,7 +48,6 @@ export function toGrammarSchema<Schema>(schema: Schema): Schema {
       notes.push(`(${keyword}: ${String(value)})`);
   }
   if (notes.length === 0) return kept as Schema;
-  // Cassettes sort the keywords, and must arrive at the same text.
   const own = typeof kept['description'] === 'string' ? kept['description'] : '';
   const description = [own, ...notes.toSorted()].join(' ').trimStart();
   return { ...kept, description } as Schema;

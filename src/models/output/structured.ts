@@ -13,8 +13,12 @@ import { removeFence } from '../../core/text/remove-fence';
 import type { Reading } from '../loop/conversation-options';
 import { describeConverted, fitsResponseFormat } from '../schemas/converted-output';
 import { convertOrWarn } from '../schemas/model-schema';
+import { valueAt } from '../../core/values/json';
+import { fixedWording, wording } from '../../util/wording';
 
-export const JSON_RULE = 'Answer with JSON alone: no other text, and no fence around it.';
+export const JSON_RULE = fixedWording('Answer with JSON alone: no other text, and no fence around it.', {
+  output: 'json',
+});
 
 /** How to request and read a JSON answer. */
 export interface Structured<Value> {
@@ -45,7 +49,7 @@ export function structured<Value>(
       if ('problem' in valid) return valid;
       markParsed(context, schema, valid.value);
       const problem = await check(valid.value);
-      return problem === undefined ? valid : { problem };
+      return problem === undefined ? valid : { problem: wording(problem, { problem }) };
     },
   };
 }
@@ -55,11 +59,11 @@ function requestJson(owner: string, schema: StandardSchemaV1): Omit<Structured<u
   if (kind === 'missing') return { output: jsonOutput(undefined), paragraphs: [JSON_RULE] };
   if (kind === 'standard') {
     const paragraph = `It must match this JSON schema:\n${JSON.stringify(json)}`;
-    return { output: jsonOutput(json), paragraphs: [JSON_RULE, paragraph] };
+    return { output: jsonOutput(json), paragraphs: [JSON_RULE, wording(paragraph, { schema: json })] };
   }
   return {
     output: jsonOutput(fitsResponseFormat(json) ? json : undefined),
-    paragraphs: [JSON_RULE, describeConverted(json)],
+    paragraphs: [JSON_RULE, wording(describeConverted(json), { schema: json })],
   };
 }
 
@@ -70,7 +74,8 @@ async function matching<Value>(
   try {
     return { value: await validate(schema, value, 'ModelOutputInvalid', 'it') };
   } catch (error) {
-    return { problem: failureInfo(error).message };
+    const { message } = failureInfo(error);
+    return { problem: wording(message, { issues: valueAt(error, ['details']) ?? message }) };
   }
 }
 

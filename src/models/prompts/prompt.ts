@@ -7,6 +7,7 @@ import { load } from '../../storage/stored-values';
 import { type InputSources, formatInput, readAuthors } from './input-text';
 import { withOpening } from '../../storage/transcript/view';
 import { HANDED_OVER } from '../../storage/transcript/as-text';
+import { hasCassette, userText, wording } from '../../util/wording';
 
 /** The prompt of a step without a goal, an instruction and an input. Providers refuse an empty message. */
 export const EMPTY_PROMPT = 'Follow your instructions.';
@@ -29,8 +30,10 @@ export async function buildPrompt<Input>(
     );
   }
   const given = await new PromptFunctions(name, input, context).messages(prompt, dataParts);
+  // After a handoff, the function may quote the conversation, which has texts of Cadre.
+  if (earlier === undefined) markUserTexts(given);
   const messages = await withFileContents(given, context.artifacts);
-  return earlier === undefined ? messages : withOpening(`${earlier}\n\n${HANDED_OVER}`, messages);
+  return earlier === undefined ? messages : withOpening(`${earlier}\n\n${wording(HANDED_OVER)}`, messages);
 }
 
 /** Like {@link buildPrompt}, for a call with `conversation`. A plain text is the user's message, as in a thread. */
@@ -41,7 +44,7 @@ export async function buildMessage<Input>(
 ): Promise<ModelMessage[]> {
   const isPlain = typeof input === 'string' && input.trim() !== '' && context.instruction === '';
   // The marks of untrusted text would tell the model to ignore the request. The trust rule still applies.
-  if (speaker.prompt === undefined && isPlain) return [{ role: 'user', content: input }];
+  if (speaker.prompt === undefined && isPlain) return [{ role: 'user', content: userText(input) }];
   // The goal is not a part of the message that the code has passed on.
   return toMessages(
     await buildPrompt(speaker, input, speaker.prompt ? context : { ...context, generatedGoal: true }),
@@ -64,11 +67,20 @@ export function stepPrompt(
   conversation?: string,
   showsInstruction = instruction !== '',
 ): string {
-  if (conversation !== undefined)
-    return [conversation, HANDED_OVER, ...formatInput(input, sources)].join('\n\n');
-  const opening = generatedGoal === true ? [] : [`Goal: ${goal}`];
-  const part = showsInstruction ? [`Your part of it: ${instruction}`] : [];
-  return [...opening, ...part, ...formatInput(input, sources)].join('\n\n') || EMPTY_PROMPT;
+  const inputs = formatInput(input, sources);
+  if (conversation !== undefined) return [conversation, wording(HANDED_OVER), ...inputs].join('\n\n');
+  const opening = generatedGoal === true ? [] : [wording(`Goal: ${goal}`, { goal })];
+  const part = showsInstruction ? [wording(`Your part of it: ${instruction}`, { instruction })] : [];
+  return [...opening, ...part, ...inputs].join('\n\n') || wording(EMPTY_PROMPT);
+}
+
+/** Tells a cassette that the user's code has made these messages. */
+export function markUserTexts(messages: readonly ModelMessage[]): void {
+  if (!hasCassette()) return;
+  for (const { content } of messages) {
+    if (typeof content === 'string') userText(content);
+    else for (const part of content) if (part.type === 'text') userText(part.text);
+  }
 }
 
 export function toMessages(prompt: string | ModelMessage[]): ModelMessage[] {

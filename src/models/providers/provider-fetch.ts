@@ -3,6 +3,7 @@
  * attempt.
  */
 import { withStatusOfError } from './error-body';
+import { flushWordings } from '../../util/wording';
 
 /** Symbol under which Node's `fetch` stores its dispatcher. Programs replace it to use a proxy. */
 const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
@@ -15,6 +16,7 @@ interface Dispatcher {
 
 /** Refuses redirects, since they would send the API key to another host. */
 export const providerFetch: typeof fetch = async (address, init) => {
+  await flushWordings();
   // With `redirect: 'error'`, Node 20 ignores an abort of the response after a garbage collection.
   const response = await fetch(address, { ...init, redirect: 'manual', ...withoutTimeouts() });
   if (!REDIRECTS.includes(response.status)) return withStatusOfError(response);

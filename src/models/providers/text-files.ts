@@ -7,7 +7,7 @@ import type {
 import { decodeText } from '../../util/files/text-file';
 import type { ModelFacts } from '../model-facts';
 
-/** Providers that take `text/*` in UTF-8. Their requests stay as they are, so that cassettes keep matching. */
+/** Providers that take `text/*` in UTF-8. */
 const TAKES_TEXT = /^(amazon-bedrock|bedrock|compatible|google|llamacpp|lmstudio|ollama|openrouter|vllm)\b/;
 
 /** Returns undefined for text and for types that no model reads. */

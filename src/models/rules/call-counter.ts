@@ -15,6 +15,7 @@ import { oneLine } from '../../core/text/one-line';
 import type { LoopState } from '../../storage/transcript/entries';
 import type { ToolSlot } from '../loop/open-step';
 import { type CallRules, formatRange } from './call-rules';
+import { wording } from '../../util/wording';
 
 /** A call that has ended, and does not count towards `min`. */
 export interface IncompleteCall {
@@ -96,7 +97,7 @@ export class CallCounter {
       const { completed } = this.tallyOf(name);
       return `${name} ${formatRange(range)}${completed === 0 ? '' : ` (${completed} already completed)`}`;
     });
-    return [`Tool calls for this request: ${ranges.join(', ')}.`];
+    return [wording(`Tool calls for this request: ${ranges.join(', ')}.`, { calls: [...this.rules] })];
   }
 
   /** Returns a text such as `hotel (1 more call)`, or an empty one. */

@@ -3,7 +3,7 @@ import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { isRecord } from '../../core/values/json';
 
-/** Keys of calls and cassettes recognise a converted schema by these words. */
+/** Keys of calls recognise a converted schema by these words. */
 export const CONVERTED_RULE = 'It must match the following JSON schema:\n';
 /** The paragraph follows the rule that asks for JSON. A user's instructions may have the same words. */
 const OWN_PARAGRAPH = new RegExp(`(?<=no fence around it\\.)\n\n${CONVERTED_RULE}[^\n]*`);

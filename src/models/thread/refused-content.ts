@@ -17,14 +17,17 @@ import type { EarlierTurns, View } from '../../storage/transcript/entries';
 import { isOverflow } from '../call/context-overflow';
 import type { Past } from '../loop/conversation-options';
 import type { StepTranscript } from '../loop/transcript';
+import { fixedWording } from '../../util/wording';
 
 export const HIDDEN_MESSAGE: ChatMessage = {
   role: 'user',
-  content: '[A message that could not be processed]',
+  content: fixedWording('[A message that could not be processed]', { outcome: 'hidden' }),
   writtenBy: 'cadre',
 };
-const HIDDEN_ANSWER =
-  '[This turn is hidden, because the provider refused it. Its calls may have had effects.]';
+const HIDDEN_ANSWER = fixedWording(
+  '[This turn is hidden, because the provider refused it. Its calls may have had effects.]',
+  { outcome: 'hidden' },
+);
 
 /** The statuses with which providers refuse content. The AI SDK refuses some files before it sends a request. */
 const REFUSING: readonly unknown[] = [400, 413, 415, 422, undefined];

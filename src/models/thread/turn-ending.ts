@@ -6,11 +6,12 @@ import { isCutText } from '../loop/read-answer';
 import type { AnswerEnding, LoopEnd } from '../loop/sdk-loop';
 import type { Conversing } from '../loop/transcript';
 import { isSuccess, ownCalls, withoutOpenCalls } from '../tools/provider-tools';
+import { fixedWording } from '../../util/wording';
 
 type Part = Exclude<ModelMessage['content'], string>[number];
 
 /** Only the models of later turns read this text. */
-const CLOSING = { type: 'text', text: '(no further text)' } as const;
+const CLOSING = { type: 'text', text: fixedWording('(no further text)') } as const;
 
 export class TurnEnding implements AnswerEnding {
   reason: StopReason | undefined;

@@ -23,7 +23,7 @@ import { ThreadSummaries } from '../../storage/thread/thread-summaries';
 import { withModel } from '../agent-model';
 import { converse } from '../conversation';
 import { withHandedFiles } from '../delegation/handed-conversation';
-import { buildPrompt, toMessages } from '../prompts/prompt';
+import { buildPrompt, markUserTexts, toMessages } from '../prompts/prompt';
 import { modelName } from '../providers/model-object';
 import { type MessageFunction, PromptFunctions } from '../prompts/prompt-functions';
 import type { Conversing } from '../loop/transcript';
@@ -36,6 +36,7 @@ import { ImportedPrompts } from './imported-prompts';
 import { fromUser, listDataParts, withAttachments } from './sent-message';
 import { TurnEnding } from './turn-ending';
 import { refuseUnreadable } from './unreadable-files';
+import { userText } from '../../util/wording';
 
 interface Speaker<Input> {
   readonly name: string;
@@ -223,11 +224,13 @@ export class Turn<Input> {
     // The agent's schema, or the overrides of a fork, may have changed the text.
     const text = typeof input === 'string' && !start.keepsInput ? input : sent.text;
     const asSent = [fromUser(toModelContent({ ...sent, text }))];
+    if (findSender(sent) === 'user') userText(text);
     if (prompt === undefined || start.keepsInput) return asSent;
     const functions = new PromptFunctions(name, input, this.context);
     const made = await functions.messages(prompt, listDataParts(this.sent), {
       mayBeEmpty: text.trim() === '',
     });
+    markUserTexts(made);
     return made.length === 0 ? asSent : withAttachments(made, sent.files);
   }
 }

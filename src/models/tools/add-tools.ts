@@ -2,6 +2,7 @@ import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Conversation } from '../loop/conversation-options';
 import { type AnyTools, toAiTool } from './model-tools';
+import { ADDED_TOOL } from './tool-output';
 
 /**
  * Returns the parts of a conversation with Cadre's own tools. `owner` names the feature that they belong to. Throws
@@ -18,7 +19,9 @@ export function addTools<Parts extends Pick<Conversation<unknown>, 'settings' | 
   if (taken !== undefined)
     throw new CadreError('ConfigInvalid', `The tool ${taken} has the name of a tool of ${owner}: rename it`);
   const activeTools = parts.settings.activeTools?.concat(Object.keys(tools));
-  const added = Object.entries(tools).map(([name, tool]) => [name, toAiTool(tool)] as const);
+  const added = Object.entries(tools).map(
+    ([name, tool]) => [name, { ...toAiTool(tool), [ADDED_TOOL]: true }] as const,
+  );
   return {
     ...parts,
     settings: {

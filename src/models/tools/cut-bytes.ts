@@ -1,3 +1,5 @@
+import { wording } from '../../util/wording';
+
 /** Default size limit for a tool result that a model sees, in bytes. */
 export const RESULT_BYTES = 256 * 1024;
 
@@ -11,5 +13,6 @@ export function truncateBytes(text: string, maximum: number): string {
   if (bytes.byteLength <= maximum) return text;
   // The stream option drops an incomplete character at the end.
   const kept = new TextDecoder().decode(bytes.subarray(0, maximum), { stream: true });
-  return `${kept}\n[cut after ${maximum} of ${bytes.byteLength} bytes]`;
+  const { byteLength } = bytes;
+  return `${kept}\n${wording(`[cut after ${maximum} of ${byteLength} bytes]`, { cutBytes: byteLength })}`;
 }

@@ -19,6 +19,7 @@ import {
 import { hostOf } from '../../util/pinned-request';
 import { ModelVisibleError } from './model-visible-error';
 import { markBuiltIn } from '../../activities/definition/built-in-mark';
+import { fixedWording } from '../../util/wording';
 
 /** Options of {@link fetchTool}. All are optional. */
 export interface FetchToolOptions {
@@ -99,7 +100,10 @@ export function fetchTool(options: FetchToolOptions = {}): ModelTool<FetchInput>
   const { z } = require('zod') as typeof zod;
   const hosts = options.allow === undefined ? '' : ` Hosts that may be asked: ${options.allow.join(', ')}.`;
   const tool: ModelTool<FetchInput> = {
-    description: `Reads an http or https address by GET, text only, up to ${rules.maxBytes} bytes.${hosts}`,
+    description: fixedWording(
+      `Reads an http or https address by GET, text only, up to ${rules.maxBytes} bytes.${hosts}`,
+      { maxBytes: rules.maxBytes, allow: options.allow },
+    ),
     input: z.object({ url: z.string().max(URL_MAXIMUM_LENGTH) }),
     effect: 'read',
     // `maxBytes` already limits the result.

@@ -26,6 +26,7 @@ import {
 } from './inside-root';
 import { ModelVisibleError } from './model-visible-error';
 import { markBuiltIn } from '../../activities/definition/built-in-mark';
+import { fixedWording } from '../../util/wording';
 
 export interface FileToolOptions {
   /** The folder. The model can read all of its files, including hidden ones, and nothing outside. */
@@ -109,7 +110,10 @@ export function fileTools(options: FileToolOptions): FileTools {
 function readTool(root: string, maxBytes: number): ModelTool<ReadFileInput> {
   const z = schemas();
   return {
-    description: `Reads a text file of the folder, up to ${maxBytes} bytes a call. Paths are relative to the folder, with "/". Where the result has \`next\`, there is more: read on with it as \`from\`.`,
+    description: fixedWording(
+      `Reads a text file of the folder, up to ${maxBytes} bytes a call. Paths are relative to the folder, with "/". Where the result has \`next\`, there is more: read on with it as \`from\`.`,
+      { maxBytes },
+    ),
     input: z.object({ path: z.string(), from: z.number().int().min(0).optional() }),
     effect: 'read',
     // `maxBytes` already limits the result.
@@ -131,7 +135,9 @@ function readTool(root: string, maxBytes: number): ModelTool<ReadFileInput> {
 function listTool(root: string): ModelTool<ListFilesInput> {
   const z = schemas();
   return {
-    description: `Lists the files and folders in a folder, up to ${ENTRIES_MAXIMUM}. Without a path, those of the topmost one.`,
+    description: fixedWording(
+      `Lists the files and folders in a folder, up to ${ENTRIES_MAXIMUM}. Without a path, those of the topmost one.`,
+    ),
     input: z.object({ path: z.string().optional() }),
     effect: 'read',
     run: async ({ path = '.' }) => {
@@ -151,7 +157,10 @@ function listTool(root: string): ModelTool<ListFilesInput> {
 function writeTool(root: string, maxBytes: number): ModelTool<WriteFileInput> {
   const z = schemas();
   return {
-    description: `Writes a text file of the folder, up to ${maxBytes} bytes, in place of the one that is there. Paths are relative to the folder, with "/"; folders that are missing are made.`,
+    description: fixedWording(
+      `Writes a text file of the folder, up to ${maxBytes} bytes, in place of the one that is there. Paths are relative to the folder, with "/"; folders that are missing are made.`,
+      { maxBytes },
+    ),
     input: z.object({ path: z.string(), text: z.string() }),
     effect: 'write',
     trusted: true,

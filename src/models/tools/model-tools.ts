@@ -4,7 +4,7 @@ import type { JsonSchema } from '../../activities/schemas/json-schema';
 import { refuseUnknown } from '../../activities/definition/policy-fields';
 import { validate } from '../../activities/schemas/validate';
 import { CadreError } from '../../core/errors/failures';
-import { isRecord } from '../../core/values/json';
+import { isRecord, valueAt } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import { checkPlainTool } from '../loop/sdk-settings';
 import { convertResultPart } from '../providers/convert-files';
@@ -15,6 +15,7 @@ import { RETURNS_JSON } from './tool-output';
 import type { ToolCompensation } from './tool-step';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { AiTool, ToolContext, ToolOptions, ToolRights } from './tool-types';
+import { type Supplied, wording } from '../../util/wording';
 
 /** A function that a model can call. */
 export interface ModelTool<Input = unknown, Added = unknown>
@@ -238,6 +239,12 @@ export async function checked(
   try {
     return { success: true, value: await validate(schema, value, 'AgentInputInvalid', what) };
   } catch (error) {
+    markInputError((error as Error).message, { issues: valueAt(error, ['details']) });
     return { success: false, error: error as Error };
   }
+}
+
+/** Marks the error of a tool's input as Cadre's wording, in the line in which the AI SDK shows it to the model. */
+export function markInputError(message: string, supplied: Supplied): void {
+  wording(`Error message: ${message}`, supplied);
 }

@@ -8,10 +8,13 @@ import { describeOutput, isBrowserTool } from './browser-tool';
 import { callTool } from './call-tool';
 import { flattenTool } from './flatten-tool';
 import type { SdkApprovals } from './sdk-approvals';
-import { readModelOutput, recordOutput } from './tool-output';
+import { ADDED_TOOL, readModelOutput, recordOutput } from './tool-output';
 import type { ToolRun } from './tool-run';
 import type { AiTool, ModelOutput, RecordedOutput, ToolContext, ToolRights } from './tool-types';
 import { withCopiedInput } from './copy-input';
+import { failureInfo } from '../../core/errors/failure-info';
+import { ModelVisibleError } from './model-visible-error';
+import { userText, wording } from '../../util/wording';
 
 type ToModelOutput = NonNullable<AiTool['toModelOutput']>;
 
@@ -33,6 +36,7 @@ export function recordedTool(
   const browser = isBrowserTool(tool) ? describeOutput(tool) : undefined;
   if (browser !== undefined) tools.expectBrowser();
   else if (execute === undefined) return tool;
+  const isAdded = ADDED_TOOL in tool;
   // Some servers give several calls one id.
   const records: (RecordedOutput & { readonly toolCallId: string; readonly input: unknown })[] = [];
   const findRecord = ({ toolCallId, input, output }: Parameters<ToModelOutput>[0]): RecordedOutput => {
@@ -63,9 +67,13 @@ export function recordedTool(
           rule && (() => rule().then(({ type, reason = '' }) => (type === 'denied' ? reason : undefined))),
         step,
         run: (context, input) =>
-          lastOf(execute?.call(tool, input, { ...options, cadre: context }), context, toolCallId).finally(
-            tools.onReturn,
-          ),
+          lastOf(execute?.call(tool, input, { ...options, cadre: context }), context, toolCallId)
+            .catch((error: unknown) => {
+              if (isAdded || error instanceof ModelVisibleError)
+                wording(failureInfo(error).message, { outcome: 'failed' });
+              throw error;
+            })
+            .finally(tools.onReturn),
         toRecord: (output, input) => recordOutput(tool, { toolCallId, input, output }),
         onRecord: (record) => void records.push({ ...record, toolCallId, input: parsed }),
       });
@@ -76,7 +84,7 @@ export function recordedTool(
       const origin = `tool ${name}`;
       const output = readModelOutput(name, findRecord(options)) ?? (await toModelOutput(options));
       return withTexts(output, (text) => {
-        const shown = truncateBytes(text, maxResultBytes);
+        const shown = truncateBytes(isAdded ? text : userText(text), maxResultBytes);
         return trusted ? shown : untrusted(origin, shown);
       });
     },

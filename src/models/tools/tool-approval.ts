@@ -4,6 +4,7 @@ import { CadreError, isCadreError } from '../../core/errors/failures';
 import { parseJson, shownJson } from '../../core/values/json';
 import { withPurpose } from '../../core/task/question-purpose';
 import { parseOrigin } from './text-origin';
+import { wording } from '../../util/wording';
 
 /** Rule for the calls of a tool that need approval: all, none, or those for which a function returns true. */
 export type ToolApproval<Input = unknown> =
@@ -83,7 +84,10 @@ export async function approveAfterUntrusted(
     return await refusalOf(context, tool, warning, { ...request, untrusted: origin }, ANSWER_WITHIN);
   } catch (error) {
     if (!isCadreError(error) || error.type !== 'QuestionExpired') throw error;
-    const rationale = `This call of the tool ${tool} was refused, because no person approved it within ${ANSWER_WITHIN}`;
+    const rationale = wording(
+      `This call of the tool ${tool} was refused, because no person approved it within ${ANSWER_WITHIN}`,
+      { refusedBy: 'time' },
+    );
     context.decide({ type: 'toolRefused', rationale });
     return rationale;
   }
@@ -120,7 +124,10 @@ export function refusalByRule(
   tool: string,
   reason: string,
 ): string {
-  const rationale = `A rule of the agent refused this call of the tool ${tool}${reason === '' ? '' : `: ${reason}`}`;
+  const rationale = wording(
+    `A rule of the agent refused this call of the tool ${tool}${reason === '' ? '' : `: ${reason}`}`,
+    { refusedBy: 'rule', reason },
+  );
   decide({ type: 'toolRefused', rationale });
   return rationale;
 }
@@ -148,7 +155,10 @@ async function refusalOf(
     }),
   );
   if (answer === 'yes') return undefined;
-  const rationale = `A person refused this call of the tool ${tool}${note === '' ? '' : `: ${note}`}`;
+  const rationale = wording(
+    `A person refused this call of the tool ${tool}${note === '' ? '' : `: ${note}`}`,
+    { refusedBy: 'person', note },
+  );
   decide({ type: 'toolRefused', rationale });
   return rationale;
 }

@@ -10,6 +10,9 @@ import { copyData } from '../../util/copy-data';
 /** Marks a tool with `run`. Its result must be JSON, while the AI SDK converts that of its own tools. */
 export const RETURNS_JSON = Symbol.for('cadre.returnsJson');
 
+/** Marks a tool that Cadre has added, so that its results are not the user's texts. */
+export const ADDED_TOOL = Symbol.for('cadre.addedTool');
+
 /** The result of a tool of which the model gets more than pages, hooks and traces do, such as pictures. */
 export class ShownResult {
   constructor(

@@ -10,6 +10,7 @@ import type { FolderVersion } from '../../storage/folder/version';
 import type { ToolRights } from '../tools/tool-types';
 import { Pauses } from '../../util/pauses';
 import { editText, rewriteText, splitLines } from './edit-text';
+import { fixedWording, wording } from '../../util/wording';
 
 /** The result of a workspace tool, and the version after it. */
 export interface ToolEffect {
@@ -38,13 +39,16 @@ function defineTool<Input>(tool: VersionTool<Input> & { readonly input: z.ZodTyp
   return tool;
 }
 
-const PATH = z.string().describe('Path in the workspace');
-const FOLDER = z.string().optional().describe('Path in the workspace. Default: all of it');
+const PATH = z.string().describe(fixedWording('Path in the workspace'));
+const FOLDER = z.string().optional().describe(fixedWording('Path in the workspace. Default: all of it'));
 
 export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
   read_file: defineTool({
-    description: `Reads up to ${LINES_MAXIMUM} lines of a text file in the workspace.`,
-    input: z.object({ path: PATH, line: z.int().min(1).optional().describe('First line. Default 1') }),
+    description: fixedWording(`Reads up to ${LINES_MAXIMUM} lines of a text file in the workspace.`),
+    input: z.object({
+      path: PATH,
+      line: z.int().min(1).optional().describe(fixedWording('First line. Default 1')),
+    }),
     rights: READS,
     async run({ path, line = 1 }, version) {
       const { text, encoding } = requireText(
@@ -61,15 +65,18 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       }
       if (line > lines) throw refusal(`${path} has only ${lines} lines`);
       const next = line + shown.length;
-      if (next <= lines) shown.push(`[The file has ${lines} lines. Continue at line ${next}.]`);
+      if (next <= lines)
+        shown.push(wording(`[The file has ${lines} lines. Continue at line ${next}.]`, { lines, next }));
       if (encoding !== 'UTF-8')
-        shown.push(`[Read as ${encoding}. edit_file and write_file keep this encoding.]`);
-      return { version, text: shown.join('\n') || '[The file is empty.]' };
+        shown.push(
+          wording(`[Read as ${encoding}. edit_file and write_file keep this encoding.]`, { encoding }),
+        );
+      return { version, text: shown.join('\n') || wording('[The file is empty.]', { outcome: 'empty' }) };
     },
   }),
 
   write_file: defineTool({
-    description: 'Creates or replaces a text file in the workspace, with its folders.',
+    description: fixedWording('Creates or replaces a text file in the workspace, with its folders.'),
     input: z.object({ path: PATH, content: z.string() }),
     rights: CHANGES,
     async run({ path, content }, version) {
@@ -77,26 +84,32 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       const old = version.entries.has(found) && openText(await version.read(findFile(version, found)));
       return {
         version: await writeFile(version, found, old ? rewriteText(old, content) : Buffer.from(content)),
-        text: `Wrote ${path}`,
+        text: wording(`Wrote ${path}`, { wrote: path }),
       };
     },
   }),
 
   edit_file: defineTool({
-    description:
+    description: fixedWording(
       'Replaces a text in a file of the workspace. The text must occur exactly once, unless `all` is true.',
+    ),
     input: z.object({ path: PATH, old: z.string().min(1), new: z.string(), all: z.boolean().optional() }),
     rights: CHANGES,
     async run(edit, version) {
       const found = await findPath(version, edit.path);
       const content = await version.read(findFile(version, found));
       const edited = await editText(requireText(edit.path, content), content, edit);
-      return { version: await writeFile(version, found, edited), text: `Edited ${edit.path}` };
+      return {
+        version: await writeFile(version, found, edited),
+        text: wording(`Edited ${edit.path}`, { edited: edit.path }),
+      };
     },
   }),
 
   list_files: defineTool({
-    description: `Lists up to ${RESULTS_MAXIMUM} files and folders of the workspace, the upper ones first.`,
+    description: fixedWording(
+      `Lists up to ${RESULTS_MAXIMUM} files and folders of the workspace, the upper ones first.`,
+    ),
     input: z.object({ path: FOLDER }),
     rights: READS,
     async run({ path = '' }, version) {
@@ -107,19 +120,26 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       const shown = depths.sort(([one], [other]) => one - other).slice(0, RESULTS_MAXIMUM);
       const more =
         found.length > shown.length
-          ? [`[${found.length - shown.length} more. List a folder to see them.]`]
+          ? [
+              wording(`[${found.length - shown.length} more. List a folder to see them.]`, {
+                more: found.length - shown.length,
+              }),
+            ]
           : [];
       return {
         version,
-        text: [...shown.map(([, one]) => one).sort(), ...more].join('\n') || '[There are no files.]',
+        text:
+          [...shown.map(([, one]) => one).sort(), ...more].join('\n') ||
+          wording('[There are no files.]', { outcome: 'noFiles' }),
       };
     },
   }),
 
   // A regular expression from a model could block the worker, so those run in the sandbox.
   search_files: defineTool({
-    description:
+    description: fixedWording(
       'Finds the lines that contain a text, in any letter case. For a regular expression, use grep in bash.',
+    ),
     input: z.object({ text: z.string().min(1), path: FOLDER }),
     rights: READS,
     async run({ text, path = '' }, version) {
@@ -143,10 +163,18 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
         await pauses.pause();
       }
       if (found.length > RESULTS_MAXIMUM)
-        found[RESULTS_MAXIMUM] = '[There are more. Search a folder to see them.]';
+        found[RESULTS_MAXIMUM] = wording('[There are more. Search a folder to see them.]', {
+          outcome: 'more',
+        });
       if (found.length === 0)
-        found.push(`[No line contains the text.${hasBinary ? ' Binary files were not searched.' : ''}]`);
-      if (searched.length < files.length) found.push('[Files over 4 MiB were not searched.]');
+        found.push(
+          wording(`[No line contains the text.${hasBinary ? ' Binary files were not searched.' : ''}]`, {
+            outcome: 'noLines',
+            hasBinary,
+          }),
+        );
+      if (searched.length < files.length)
+        found.push(wording('[Files over 4 MiB were not searched.]', { outcome: 'largeFiles' }));
       return { version, text: found.join('\n') };
     },
   }),

@@ -20,6 +20,7 @@ import type { WorkspaceSettings } from './options';
 import type { Sandbox, SandboxSession } from './sandboxes/sandbox';
 import { lastCharacters } from '../../core/text/one-line';
 import type { ToolEffect } from './file-tools';
+import { wording } from '../../util/wording';
 
 interface Ended {
   readonly exitCode: number;
@@ -59,7 +60,10 @@ export class Shell {
         command,
         this.settings.network === true,
       );
-      const end = limit === undefined ? `Exit code ${exitCode}` : `Stopped at ${limit}`;
+      const end =
+        limit === undefined
+          ? wording(`Exit code ${exitCode}`, { exitCode })
+          : wording(`Stopped at ${limit}`, { outcome: 'stopped' });
       const recorded = await (refusal === undefined ? this.record(version) : this.drop(version, refusal));
       return {
         version: recorded.version,
@@ -91,9 +95,11 @@ export class Shell {
     const { sandbox, setup } = this.settings;
     this.session = await sandbox({ signal: this.context.signal });
     const hasGit = this.session instanceof LocalSession && this.session.hasPrograms;
-    const notes = this.hasLostSandbox ? ['[This is a new sandbox. Ignored files and /tmp were lost.]'] : [];
+    const notes = this.hasLostSandbox
+      ? [wording('[This is a new sandbox. Ignored files and /tmp were lost.]')]
+      : [];
     if (hasGit && this.hasLostSandbox)
-      notes.push('[Any git commits were lost too. Their changes are still in the files.]');
+      notes.push(wording('[Any git commits were lost too. Their changes are still in the files.]'));
     if (setup === undefined && !hasGit) return notes;
     const origin = await version.openOther(version.origin);
     await this.restore(origin);
@@ -145,7 +151,9 @@ export class Shell {
     const reset = touched.filter(({ path }) => !this.setupFolders.has(path));
     await this.restore(origin, [...removed, ...reset.map(({ path }) => path)]);
     return [
-      '[The setup command has built the ignored files from the original files, without your changes.]',
+      wording(
+        '[The setup command has built the ignored files from the original files, without your changes.]',
+      ),
       ...(added.length === 0 ? [] : [`[Its other files were removed, such as ${added[0]?.path}.]`]),
     ];
   }
@@ -203,7 +211,10 @@ export class Shell {
 
   private async drop(version: FolderVersion, reason: CadreError): Promise<ToolEffect> {
     await this.close();
-    return { version, text: `[All changes of this command were dropped. ${reason.message}.]` };
+    return {
+      version,
+      text: wording(`[All changes of this command were dropped. ${reason.message}.]`, { outcome: 'dropped' }),
+    };
   }
 
   /** Lists the sandbox, and returns the paths that may differ from `version`. */

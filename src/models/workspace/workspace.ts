@@ -29,6 +29,7 @@ import { IgnoreRules } from '../../storage/folder/ignore-rules';
 import { digest } from '../../util/digest';
 import { oneLine } from '../../core/text/one-line';
 import { addTools } from '../tools/add-tools';
+import { wording } from '../../util/wording';
 
 const COMMAND = z.object({ command: z.string().min(1) });
 const CONFLICTS_SHOWN = 50;
@@ -50,7 +51,11 @@ export class Workspace implements ToolWorkspace {
   ) {
     this.shell = new Shell({ ...settings, sandbox: settings.sandbox ?? justBash }, context);
     const bash: VersionTool<{ command: string }> = {
-      description: describeShell(settings),
+      description: wording(describeShell(settings), {
+        isSimulated: settings.sandbox === undefined,
+        network: settings.network === true,
+        timeLimit: settings.timeLimit,
+      }),
       input: COMMAND,
       rights: settings.rights,
       run: ({ command }, opened) => this.shell.run(command, opened),

@@ -16,6 +16,7 @@ import {
 import type { EarlierTurns, Summary, TranscriptMessage, View } from './entries';
 import { afterSummary } from './reasoning';
 import { replaceQuote } from './quotes';
+import { wording } from '../../util/wording';
 
 /** `earlier`: the messages of `view.earlier`. `messages` may lack those that the summary replaces. */
 export function viewMessages(
@@ -60,7 +61,7 @@ export function withEarlier(
   messages: readonly ModelMessage[],
 ): ModelMessage[] {
   if (!turns?.isQuoted) return [...earlier, ...messages];
-  const text = `${asText(earlier, { agent: turns.reader })}\n\n${NEXT_CALL}`;
+  const text = `${asText(earlier, { agent: turns.reader })}\n\n${wording(NEXT_CALL)}`;
   return withFiles(replaceQuote(messages, NEXT_CALL, text) ?? withOpening(text, messages), filesIn(earlier));
 }
 
@@ -68,7 +69,7 @@ export function withEarlier(
 export function announceNextCall(messages: readonly ModelMessage[]): ModelMessage[] {
   const firstOther = messages.findIndex(({ role }) => role !== 'system');
   const start = firstOther < 0 ? messages.length : firstOther;
-  return [...messages.slice(0, start), ...withOpening(NEXT_CALL, messages.slice(start))];
+  return [...messages.slice(0, start), ...withOpening(wording(NEXT_CALL), messages.slice(start))];
 }
 
 /** Adds files to the first user message, unless a user message has them. */
@@ -83,11 +84,13 @@ export function withFiles(messages: ModelMessage[], given: readonly StoredFile[]
 }
 
 export function summaryText({ text, corrections, userWords, untrusted: isUntrusted }: Summary): string {
-  return [
+  const summary = [
     `Summary of your work so far. Continue from there:\n${isUntrusted ? untrusted('summary', text) : text}`,
     ...(isUntrusted ? labelUserWords(userWords) : []),
     ...corrections.map((correction) => `During that work, the user said:\n${correction}`),
   ].join('\n\n');
+  // The marks and the user's words depend on whether a note of the board has arrived in time.
+  return wording(summary, { summary: text, corrections });
 }
 
 /** Appends each message with `joins` to the last user message before it. */

@@ -15,8 +15,6 @@ const bodySchema = z.discriminatedUnion('kind', [
 ]);
 
 const exchangeSchema = z.object({
-  /** Absent in recordings of 0.3.0 and earlier, which are compared less strictly. */
-  revision: z.int().optional(),
   request: z.object({
     provider: z.enum(CASSETTE_PROVIDERS),
     method: z.string(),
@@ -25,6 +23,10 @@ const exchangeSchema = z.object({
     /** Body as JSON. A string if it is not JSON, null if there is no body. */
     body: z.unknown(),
   }),
+  /** The body without Cadre's own texts. Absent in recordings of 0.7.0 and earlier, until they are upgraded. */
+  supplied: z.unknown().optional(),
+  /** True if `request` is from 0.7.0 or earlier, and `supplied` from a later replay. */
+  upgraded: z.boolean().optional(),
   reply: z.object({
     status: z.int().min(200).max(599),
     headers: z.record(z.string(), z.string()),
@@ -32,9 +34,10 @@ const exchangeSchema = z.object({
   }),
 });
 
-/** Format of the file. `cassette` is the version of the format. */
-export const fileSchema = z.object({ cassette: z.literal(1), exchanges: z.array(exchangeSchema) });
+/** Format of the file. `cassette` is 1 if 0.7.0 or an earlier version has created the file, until it is upgraded. */
+export const fileSchema = z.object({ cassette: z.literal([1, 2]), exchanges: z.array(exchangeSchema) });
 
+export type CassetteFile = z.infer<typeof fileSchema>;
 export type Exchange = z.infer<typeof exchangeSchema>;
 export type RecordedRequest = Exchange['request'];
 export type RecordedReply = Exchange['reply'];

@@ -1,7 +1,4 @@
 import { formatResult } from '../../../src/models/mcp/result-text';
-import { normalizeResults } from '../../../src/testing/compat/cassette/earlier-results';
-import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
-import { untrusted } from '../../../src/util/untrusted';
 
 const NOTE = 'The ferry leaves at nine.\n'.repeat(10);
 const DNA = 'GATTACA'.repeat(1000);
@@ -47,14 +44,6 @@ const RESULTS: [string, (string | typeof image)[], object, string][] = [
   ['a long word that is not base64', [DNA], { content: DNA }, DNA],
 ];
 
-/** Returns the form in which a cassette compares a result, with marks and without. */
-function compare(text: string): string[] {
-  return [text, untrusted('tool shop_find', text)].map((content) => {
-    const message = normalizeResults({ role: 'tool', content }) as { content: string };
-    return normalizeText(message.content);
-  });
-}
-
 describe.each(RESULTS)('a result with %s', (_title, blocks, structuredContent, expected) => {
   it('reaches the model once, without binary data', () => {
     const content = blocks.map((block) =>
@@ -62,19 +51,4 @@ describe.each(RESULTS)('a result with %s', (_title, blocks, structuredContent, e
     );
     expect(formatResult({ content, structuredContent } as never)).toBe(expected);
   });
-
-  it('matches its recording of 0.4.0', () => {
-    const texts = blocks.map((block) => (typeof block === 'string' ? block : PICTURE));
-    expect(compare([...texts, JSON.stringify(structuredContent)].join('\n'))).toEqual(compare(expected));
-  });
-});
-
-test('a recording does not match a result with other data', () => {
-  expect(compare('Two orders\n{"ids":[1,2]}')).not.toEqual(compare('Two orders\n{"ids":[1,3]}'));
-});
-
-test('a recording that was cut within a picture matches the result without it', () => {
-  expect(compare(`${PICTURE}\n{"content":[{"data":"AA\n[cut after 60 of 900 bytes]`)).toEqual(
-    compare(PICTURE),
-  );
 });

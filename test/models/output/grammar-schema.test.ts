@@ -4,7 +4,6 @@ import { createAsk } from '../../../src/models/call/ask-model';
 import { toGrammarSchema, withGrammarSchemas } from '../../../src/models/output/grammar-schema';
 import { createModel } from '../../../src/models/providers/providers';
 import { ScriptedModel } from '../../../src/testing';
-import { convertSchemas } from '../../../src/testing/compat/cassette/earlier-schemas';
 
 const toJson = (schema: z.ZodType): object => z.toJSONSchema(schema, { target: 'draft-7' });
 
@@ -37,14 +36,9 @@ describe('a request', () => {
   });
   afterAll(() => server.close());
 
-  /** Returns the body that the server gets. `isConverted`: false sends the request as 0.4.0 did. */
-  async function send(
-    name: string,
-    request: LanguageModelV3CallOptions,
-    isConverted = true,
-  ): Promise<unknown> {
-    const model = createModel(name, server.url, 'any');
-    await (isConverted ? createAsk(model, name)(request) : model.doGenerate(request));
+  /** Returns the body that the server gets. */
+  async function send(name: string, request: LanguageModelV3CallOptions): Promise<unknown> {
+    await createAsk(createModel(name, server.url, 'any'), name)(request);
     return server.calls.at(-1)?.request.body;
   }
 
@@ -54,12 +48,9 @@ describe('a request', () => {
     ['openai/local', 'an output', output],
     ['openai/local', 'an output that becomes strict', strictOutput],
     ['openai/local', 'a tool', tools],
-  ])('to %s with %s has no pattern, and matches its earlier recording', async (name, _what, request) => {
+  ])('to %s with %s has no pattern', async (name, _what, request) => {
     process.env['OPENAI_BASE_URL'] = server.url;
-    const today = await send(name, request);
-    expect(JSON.stringify(today)).not.toContain('"pattern"');
-    expect(convertSchemas(await send(name, request, false))).toEqual(today);
-    expect(convertSchemas(today)).toEqual(today);
+    expect(JSON.stringify(await send(name, request))).not.toContain('"pattern"');
   });
 
   it.each(['xai.chat', 'mistral.chat', 'groq.chat'])('to the hosted provider %s is unchanged', (provider) => {

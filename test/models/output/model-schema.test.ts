@@ -8,6 +8,7 @@ import { warnOfMissingInputs } from '../../../src/activities/election/warn-of-ro
 import { toolInput } from '../../../src/models/delegation/tool-input';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { Cassette } from '../../../src/testing/cassette';
+import { downgradeCassette } from '../../support/earlier-cassette';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { callScripted, modelOfFile } from '../scripted';
 
@@ -146,6 +147,7 @@ describe.each([
 
   test.each([0, 1])('without schemas still replays, with %d delegates', async (count) => {
     await play('record', opaque, [makeHotel(opaque)].slice(0, count));
+    downgradeCassette(join(folder.path, 'cassette.json'));
     expect(await play('replay', stay, [makeHotel(stay)].slice(0, count))).toEqual({ nights: 2 });
   });
 

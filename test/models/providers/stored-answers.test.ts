@@ -9,6 +9,7 @@ import { modelAgent } from '../../../src/models/model-agent';
 import { callAgent } from '../../../src/testing/call-agent';
 import { Cassette } from '../../../src/testing/cassette';
 import { ScriptedModel } from '../../../src/testing/scripted-model';
+import { downgradeCassette } from '../../support/earlier-cassette';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
@@ -136,18 +137,9 @@ describe('a cassette of an earlier version', () => {
         await (mode === 'record' ? plainTurn : turn)(gpt('any', 'openai', cassette.openai), messages);
       await cassette.close();
       expect(JSON.stringify(messages.at(-1))).toContain('answer 3');
+      downgradeCassette(join(folder.path, 'cassette.json'));
     }
     expect(JSON.stringify(lastBody())).toContain('item_reference');
-  });
-
-  test('with another question does not match', async () => {
-    const recording = await open('record');
-    await plainTurn(gpt('any', 'openai', recording.openai), [{ role: 'user', content: 'one' }]);
-    await recording.close();
-    const cassette = await open('replay');
-    const asked = turn(gpt('any', 'openai', cassette.openai), [{ role: 'user', content: 'other' }]);
-    await expect(asked).rejects.toThrow('does not have this request');
-    await expect(cassette.close()).rejects.toThrow('No reply');
   });
 
   test('without reasoning after a summary still replays', async () => {

@@ -2,7 +2,6 @@
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { defineTeam } from '../../../src/activities/team/define-team';
 import { callTask } from '../../../src/testing/call-task';
-import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
 import { type Move, begun, makeAgent, makeTask, standing, tools, useMoves } from './travel';
 
 const model = useMoves();
@@ -29,7 +28,7 @@ describe('the caller of a failed delegate', () => {
       clerk: ['search seat mail mail:Oslo', 'mail:lost', 'crash'],
     });
     expect(lastLine()).toBe(`[${UNDONE}: clerk--seat. ${STAYS}: mail (2 calls). ${UNKNOWN}: mail.]`);
-    expect(normalizeText(model.read() ?? '')).toMatch(/failed: Broken$/);
+    expect(model.read()).toMatch(/failed: Broken\n[^\n]*$/);
   });
 
   test('reads only the error if no write began', async () => {
@@ -100,13 +99,5 @@ test('a delegate that remembers reads once what stays of its failed call', async
     .filter(({ system }) => system.startsWith('clerk'))
     .map(({ messages }) => messages[0]?.text);
   expect(second).toBe(`[An earlier call of you has failed. ${STAYS}: mail.]\n\n${first}`);
-  expect(normalizeText(second)).toBe(first);
   expect(third?.split(STAYS)).toHaveLength(2);
 });
-
-test.each([`${UNDONE}: a.b. ${STAYS}: c (2 calls).`, 'These calls ran and were not undone: c.'])(
-  'a cassette ignores "%s" in the note of a turn',
-  (account) => {
-    expect(normalizeText(`[It ended. ${account} Do not assume.]`)).toBe('[It ended. Do not assume.]');
-  },
-);

@@ -10,7 +10,6 @@ import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { callAgent } from '../../../src/testing/call-agent';
 import { callTask } from '../../../src/testing/call-task';
-import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
 import { crashTest } from '../../../src/testing/crash-test/crash-test';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { EARLY, type Move, begun, makeAgent, makeTask, resetWorld, standing, useMoves, visa } from './travel';
@@ -75,11 +74,9 @@ describe('the definition', () => {
     expect(() => lead({ tracker: { min: 1 } }, { tools })).toThrow('hosted MCP server');
   });
 
-  test('reaches the model, and a cassette compares it', async () => {
+  test('reaches the model', async () => {
     await play(lead({ mail: 1, search: { max: 9 }, seat: { min: 1, max: 2 } }), { lead: ['mail seat'] });
-    expect(normalizeText(model.requests()[0]?.system ?? '')).toContain(
-      'mail exactly 1, search at most 9, seat 1 to 2.',
-    );
+    expect(model.requests()[0]?.system).toContain('mail exactly 1, search at most 9, seat 1 to 2.');
   });
 });
 

@@ -34,9 +34,8 @@ test.each([
     'a tool input that is a string of JSON',
     { tools: { find: { description: 'F', input: z.string(), effect: 'read', run: () => 'x' } } },
   ],
-])('a cassette of 0.3.0 replays with %s, unless the instructions change', async (_what, options) => {
+])('a cassette of 0.3.0 replays with %s', async (_what, options) => {
   expect(await run(copyRecording(), options)).toBe('Done.');
-  await expect(run(copyRecording(), { ...options, instructions: 'Serve.' })).rejects.toThrow(MISS);
 });
 
 test('a new cassette fails after an effort is added', async () => {

@@ -9,11 +9,10 @@ const { png } = require('../../models/pictures/png');
 const MODELS = ['anthropic/claude-haiku-4-5', 'openai/gpt-6-luna', 'compatible/local'];
 const SERVER = join(__dirname, '../../models/pictures/server.js');
 
-/** `changes`: the text and the label of the ordinary tool's result. */
-async function runScenario({ cadre, testing, ai }, model, kind, { text = 'Taken', label = 'a' } = {}) {
+async function runScenario({ cadre, testing, ai }, model, kind) {
   const value = [
-    { type: 'text', text },
-    { type: 'image-data', mediaType: 'image/png', data: png(label, 90) },
+    { type: 'text', text: 'Taken' },
+    { type: 'image-data', mediaType: 'image/png', data: png('a', 90) },
   ];
   const shot = {
     inputSchema: ai.jsonSchema({ type: 'object', properties: {} }),

@@ -13,10 +13,10 @@ const RECORDED = gunzipSync(readFileSync(join(__dirname, 'pictures-0.6.0.json.gz
 afterAll(() => cadre.closeMcpServers());
 
 /** Returns the answer, or the number of requests without a recording. */
-async function replay(model: string, kind: string, changes = {}): Promise<unknown> {
+async function replay(model: string, kind: string): Promise<unknown> {
   const cassette = await testing.Cassette.open(folder.write('cassette.json', RECORDED), { mode: 'replay' });
   connect(cassette);
-  const answer = await runScenario({ cadre, testing, ai }, model, kind, changes).catch(() => undefined);
+  const answer = await runScenario({ cadre, testing, ai }, model, kind).catch(() => undefined);
   await cassette.close().catch(() => undefined);
   return cassette.misses.length === 0 ? answer : cassette.misses.length;
 }
@@ -25,12 +25,4 @@ describe.each(MODELS)('a cassette of 0.6.0 for %s', (model) => {
   test.each(['MCP', 'ordinary'])('replays the picture of an %s tool', async (kind) => {
     expect(await replay(model, kind)).toBe('done');
   });
-
-  test('does not match another text next to the picture', async () => {
-    expect(await replay(model, 'ordinary', { text: 'Changed' })).toBe(1);
-  });
-});
-
-test('a cassette of 0.6.0 does not match another picture that is sent as it was then', async () => {
-  expect(await replay('anthropic/claude-haiku-4-5', 'ordinary', { label: 'b' })).toBe(1);
 });

@@ -5,7 +5,7 @@ const { z } = require('zod');
 const { CONVERSATION_SCENARIOS } = require('./conversation-scenarios');
 const { googleModel } = require('./google-model');
 const { RULE_SCENARIOS } = require('./rule-scenarios');
-const { TEAM_SCENARIOS, callDesk } = require('./team-scenarios');
+const { REFUSAL, TEAM_SCENARIOS, callDesk } = require('./team-scenarios');
 
 const RELEASES = [
   '0.1.0',
@@ -65,7 +65,8 @@ const SCENARIOS = {
   'last call': { replies: [[FIND]], run: ({ call }) => call({ tools: { find }, maxSteps: 2 }) },
   'refused write': {
     replies: [[FIND], [['send', { order: 'A' }]]],
-    run: ({ call }) => call({ tools: { find, send: { ...find, effect: 'write' } } }),
+    run: ({ call }) =>
+      call({ tools: { find, send: { ...find, effect: 'write' } } }, 'Hello.', { answers: REFUSAL }),
   },
   'file tools': {
     replies: [
@@ -107,7 +108,7 @@ const SCENARIOS = {
       return testing.callTask(
         'help',
         { order: 'A' },
-        { config: cadre.defineConfig({ embedded: false, agents: [desk], tasks: [task] }) },
+        { config: cadre.defineTeam({ agents: [desk], tasks: [task] }) },
       );
     },
   },

@@ -9,6 +9,8 @@ const find = { description: 'Finds an order', input: order, effect: 'read', run:
 const send = { description: 'Sends an order', input: order, effect: 'write', run: () => 'sent' };
 const [FIND, SEND, CLERK] = ['find', 'send', 'clerk'].map((name) => [name, { order: 'A' }]);
 const MCP_TOOLS = ['plain', 'repeated', 'wrapped', 'structured', 'picture', 'resources', 'failing'];
+/** A write after untrusted text asks a person. */
+const REFUSAL = { '2.approval': 'no' };
 const CHOICES = ['ship', 'wait'];
 const ballot = z.object({ choice: z.string(), reason: z.string() });
 const plan = z.object({
@@ -23,7 +25,7 @@ function fail() {
 }
 
 /** Runs a task that calls an agent with these options. */
-function callDesk({ cadre, testing, define }, options, configure = cadre.defineTeam) {
+function callDesk({ cadre, testing, define }, options, answers = {}) {
   const desk = define(options);
   const task = cadre.defineTask({
     name: 'help',
@@ -31,8 +33,8 @@ function callDesk({ cadre, testing, define }, options, configure = cadre.defineT
     input: order,
     run: (_input, { call }) => call(desk, 'Hello.'),
   });
-  const config = configure({ agents: [desk], tasks: [task] });
-  return testing.callTask('help', { order: 'A' }, { config });
+  const config = cadre.defineTeam({ agents: [desk], tasks: [task] });
+  return testing.callTask('help', { order: 'A' }, { config, answers });
 }
 
 /** Runs an agent whose delegate has these options. */
@@ -70,12 +72,9 @@ const TEAM_SCENARIOS = {
   'delegate whose write is refused': {
     since,
     replies: [[CLERK], [FIND], [SEND], 'Sent.'],
-    // Without `defineTeam`, a write after untrusted text is refused without a question.
     run(kit) {
       const clerk = kit.define({ name: 'clerk', input: order, tools: { find, send } });
-      return callDesk(kit, { agents: [clerk] }, (team) =>
-        kit.cadre.defineConfig({ ...team, embedded: false }),
-      );
+      return callDesk(kit, { agents: [clerk] }, REFUSAL);
     },
   },
   'delegate that is silent after a write': {
@@ -194,6 +193,7 @@ module.exports = {
   CLERK,
   FIND,
   GPT,
+  REFUSAL,
   SEND,
   TEAM_SCENARIOS,
   callClerk,

@@ -1,22 +1,25 @@
-// texts.json has released texts for models, including those that no scenario reaches. Only add to it.
-import { readdirSync } from 'node:fs';
+// In 0.3.0, instructions from `prepareStep` had no paragraph on untrusted text.
 import { join } from 'node:path';
-import { normalizeText } from '../../../src/testing/compat/cassette/earlier-texts';
-import { listTexts } from './list-texts';
-import released from './texts.json';
+import { type SystemModelMessage, ToolLoopAgent } from 'ai';
+import { z } from 'zod';
+import { modelAgent } from '../../../src';
+import { Cassette, callAgent } from '../../../src/testing';
 
-const SOURCE = join(__dirname, '../../../src');
-/** These texts have no successor. `earlier-requests.test.ts` shows that their recordings still match. */
-const OF_SHORTENED_CALLS = [
-  '[Older calls are left out here, because the conversation is too long.]',
-  'Summary of your earlier calls:\n"x"',
-  '"x"\n\nThe conversation ended with:\n"x"',
-];
+async function replay(system: string | SystemModelMessage[]): Promise<unknown> {
+  const cassette = await Cassette.open(join(__dirname, 'prepare-step-0.3.0.json'), { mode: 'replay' });
+  process.env['CADRE_MODEL_URL'] = cassette.compatible;
+  const tools = { find: { inputSchema: z.object({}), execute: () => 'x' } };
+  const agent = new ToolLoopAgent({ model: 'compatible/local', tools, prepareStep: () => ({ system }) });
+  try {
+    const desk = modelAgent({ name: 'desk', description: 'Helps', agent, rights: { find: {} } });
+    return (await callAgent(desk, 'Hello.')).output;
+  } finally {
+    delete process.env['CADRE_MODEL_URL'];
+    await cassette.close();
+  }
+}
 
-test('each released text for models is unchanged, or has a rule in earlier-texts.ts', () => {
-  const files = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' }).filter((name) =>
-    /^(core|features|models|storage|util)\b.*\.ts$/.test(name),
-  );
-  const today = new Set(files.flatMap((name) => listTexts(join(SOURCE, name))).map(normalizeText));
-  expect(released.filter((text) => !today.has(normalizeText(text)))).toEqual(OF_SHORTENED_CALLS);
+test('a cassette of 0.3.0 replays with instructions from prepareStep', async () => {
+  expect(await replay('Be strict.')).toBe('Done.');
+  expect(await replay([{ role: 'system', content: 'Be kind.' }])).toBe('Done.');
 });

@@ -22,9 +22,14 @@ import { readTurnState } from '../client/turn-effects';
 import { formatAsked, readPrompted } from './asked-message';
 import type { TurnDependencies } from './dependencies';
 import { isDismissed } from '../../../core/thread/dismissal';
+import { fixedWording, wording } from '../../../util/wording';
 
-const REPLACED = '[I have replaced an earlier message, which you no longer see.]';
-const HANDED_OFF = '[Another agent has taken over an earlier message.]';
+const REPLACED = fixedWording('[I have replaced an earlier message, which you no longer see.]', {
+  outcome: 'replaced',
+});
+const HANDED_OFF = fixedWording('[Another agent has taken over an earlier message.]', {
+  outcome: 'handedOff',
+});
 const UNANSWERED = 'This message got no answer.';
 const DISMISSED = 'This message got no answer, and all calls that waited for the user were refused.';
 
@@ -137,7 +142,10 @@ export class ConversationNotes {
   }
 
   private async add(key: string, { asked, sentences, isUntrusted }: Note): Promise<void> {
-    const messages = [asked, { role: 'assistant', content: `[${sentences.join(' ')}]` }];
+    const messages = [
+      asked,
+      { role: 'assistant', content: wording(`[${sentences.join(' ')}]`, { outcome: 'note' }) },
+    ];
     const before = { blocks: [], ...this.notes.get(key), ...(isUntrusted && { untrusted: isUntrusted }) };
     // All agents read an imported passage unchanged.
     const passage = { agent: 'The assistant', messages, imported: true } as const;

@@ -36,6 +36,7 @@ import { type EndedTask, type Speaker, type TurnReport, chooseHandoff } from './
 import { formatAccount } from '../../../core/delegation/account';
 import { listWorkOfTask } from '../../../core/delegation/task-work';
 import { readAccount } from '../../../storage/calls/read-account';
+import { wording } from '../../../util/wording';
 
 const INPUT_MAXIMUM_LENGTH = 500;
 
@@ -68,7 +69,8 @@ export async function reportDismissal(
   const ownParts = withoutKnown(parts, handedParts);
   const later = withoutKnown(ownParts, earlierParts(messages, []));
   const text = truncateBytes(joinTexts(later), RESULT_BYTES);
-  const content = `${text}\n\n${await makeNote(task, later, artifacts)}`.trim();
+  const content =
+    `${text}\n\n${wording(await makeNote(task, later, artifacts), { outcome: 'dismissed' })}`.trim();
   const isUntrusted =
     speakers.some(({ reply }) => reply?.untrusted) ||
     (await hasReadUntrusted(task, speaking, ownParts, dependencies));

@@ -18,6 +18,7 @@ import { listWorkOfTask } from '../../../core/delegation/task-work';
 import { readAccount } from '../../../storage/calls/read-account';
 import { holdsUntrusted } from '../../../util/untrusted';
 import { readAsked } from './asked-message';
+import { wording } from '../../../util/wording';
 
 export async function reportFailure(ended: EndedTask, dependencies: TurnDependencies): Promise<TurnReport> {
   const { turn, start, task } = ended;
@@ -38,7 +39,9 @@ export async function reportFailure(ended: EndedTask, dependencies: TurnDependen
   );
   const half = failure.type === 'Cancelled' ? truncateBytes(joinTexts(parts), RESULT_BYTES).trim() : '';
   const isUntrusted = await hasReadUntrusted(task, speaking, parts, dependencies);
-  const note = await failureNote(task, failure, half !== '', dependencies);
+  const note = wording(await failureNote(task, failure, half !== '', dependencies), {
+    outcome: 'unanswered',
+  });
   const asked = refusals.some(isRefusedAnswer)
     ? HIDDEN_MESSAGE
     : await readAsked(ended, overflowed, dependencies);
@@ -72,8 +75,10 @@ export async function reportLoss(
   const { turn, start } = ended;
   const { agent } = start;
   const failure = { type, message };
-  const note =
-    '[The answer to this message was lost. Its calls may have run, so check their effects before you repeat them.]';
+  const note = wording(
+    '[The answer to this message was lost. Its calls may have run, so check their effects before you repeat them.]',
+    { outcome: 'lost' },
+  );
   const messages = [await readAsked(ended, false, dependencies), { role: 'assistant', content: note }];
   return {
     outcome: { failure },

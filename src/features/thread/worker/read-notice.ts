@@ -14,6 +14,7 @@ import { collectReports } from '../../../core/delegation/collect-reports';
 import { listWorkOfCall } from '../../../core/delegation/work-sources';
 import { readAccount } from '../../../storage/calls/read-account';
 import { listWorkOfTask } from '../../../core/delegation/task-work';
+import { wording } from '../../../util/wording';
 
 const RESULT_MAXIMUM_BYTES = 64 * 1024;
 const ENDS: Record<Notice['status'], string> = {
@@ -68,7 +69,10 @@ async function toNotice(
 
 /** The first line has no text from the job. */
 function formatNotice({ job, name, status, result, failure }: Notice, trusted: boolean): string {
-  const heading = `[Notice, not from the user: the background job ${name} (${job}) ${ENDS[status]}. Tell the user.]`;
+  const heading = wording(
+    `[Notice, not from the user: the background job ${name} (${job}) ${ENDS[status]}. Tell the user.]`,
+    { job: name, status },
+  );
   if (failure === undefined && result === undefined) return heading;
   const text = failure ? `${failure.type}: ${failure.message}` : toText(result);
   const origin = `job ${name}`;

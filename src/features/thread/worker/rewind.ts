@@ -22,6 +22,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { dropUndoneHistories } from './delegate-histories';
 import { ConversationNotes } from './conversation-notes';
 import { withoutHiddenResults } from './hidden-results';
+import { wording } from '../../../util/wording';
 
 export interface Rewound {
   readonly state: ThreadState;
@@ -82,7 +83,11 @@ export async function rewind(
       ? `Earlier turns ${state.undoing === undefined ? 'were' : 'are being'} undone`
       : 'I have replaced earlier messages, which you no longer see';
   const messages: ChatMessage[] = [
-    { role: 'user', content: `[${cause}.]`, writtenBy: 'cadre' },
+    {
+      role: 'user',
+      content: wording(`[${cause}.]`, { outcome: replaced.length === 0 ? 'undone' : 'replaced' }),
+      writtenBy: 'cadre',
+    },
     { role: 'assistant', content: note },
   ];
   const history = await appendExchange(artifacts, key, state.history, [{ agent, messages }]);
@@ -168,5 +173,7 @@ function formatNote(
     ),
     ...(isTooLate ? [TOO_LATE] : []),
   ];
-  return paragraphs.length === 0 ? undefined : `[${paragraphs.join('\n')}]`;
+  return paragraphs.length === 0
+    ? undefined
+    : wording(`[${paragraphs.join('\n')}]`, { undone, pending, standing });
 }

@@ -9,6 +9,7 @@ import { modelPolicy } from '../../../../models/policy';
 import { rankCandidates, showSentences } from './passages';
 import { weighedSchema, type Weighed } from './schemas';
 import { addDropped, describeDropped, NOTHING_DROPPED, supportedOf } from './support';
+import { wording } from '../../../../util/wording';
 
 /**
  * Defines the analysis agent that uses a model. The sentences that the model cites are checked, and
@@ -34,8 +35,12 @@ export function modelAnalysis(model: string, fallback: string) {
       const parts = plain.parts.map((part, index) => `${index + 1}. ${part}`).join('\n');
       const said = await generate(context, {
         model,
-        system: SYSTEM,
-        prompt: `Question: ${request.question}\n\nIts parts:\n${parts}\n\nPassages:\n${text}`,
+        system: wording(SYSTEM, { role: 'analyst' }),
+        prompt: wording(`Question: ${request.question}\n\nIts parts:\n${parts}\n\nPassages:\n${text}`, {
+          question: request.question,
+          parts,
+          text,
+        }),
         output: SAID,
         answerTokens: 2000,
       });

@@ -11,6 +11,7 @@ import type { Roster } from '../../../../core/attempt/policy';
 import { generate } from '../../../../models/generate';
 import { modelPolicy } from '../../../../models/policy';
 import { describeAgent } from './agent-words';
+import { wording } from '../../../../util/wording';
 
 /**
  * Defines the planner that uses a model. The model gets the agents with their current load. An invalid plan
@@ -39,7 +40,7 @@ export function modelPlanner(model: string, fallback: string, hidden: readonly s
       });
       const said = await generate(context, {
         model,
-        system: SYSTEM,
+        system: wording(SYSTEM, { role: 'planner' }),
         prompt: promptOf(goal, docs, team, example),
         output: SAID,
         answerTokens: PLAN_TOKENS,

@@ -5,6 +5,7 @@ import { defineAgent } from '../../../../activities/define-agent';
 import { generate } from '../../../../models/generate';
 import { modelPolicy } from '../../../../models/policy';
 import { rankCandidates, showPassages } from './passages';
+import { wording } from '../../../../util/wording';
 
 /**
  * Defines the researcher that uses a model: the model selects the relevant ones among the passages that were
@@ -27,8 +28,11 @@ export function modelResearch(model: string, fallback: string) {
       }
       const { passages } = await generate(context, {
         model,
-        system: SYSTEM,
-        prompt: `Question: ${request.question}\n\nPassages:\n${text}`,
+        system: wording(SYSTEM, { role: 'researcher' }),
+        prompt: wording(`Question: ${request.question}\n\nPassages:\n${text}`, {
+          question: request.question,
+          text,
+        }),
         output: CHOICE,
         answerTokens: 500,
       });

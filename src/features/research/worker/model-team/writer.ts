@@ -10,6 +10,7 @@ import { showQuotes } from './passages';
 import { weighedSchema, type Weighed } from './schemas';
 import { addDropped, type Dropped, describeDropped, NOTHING_DROPPED, supportedOf } from './support';
 import { untrusted } from '../../../../util/untrusted';
+import { wording } from '../../../../util/wording';
 
 /** Defines the writer that uses a model. The report contains only sentences that a cited source supports. */
 export function modelWriter(model: string, fallback: string) {
@@ -31,8 +32,12 @@ export function modelWriter(model: string, fallback: string) {
           : `\n\nWhat the analysis says of them:\n${untrusted('analysis', claims.join('\n'))}`;
       const said = await generate(context, {
         model,
-        system: SYSTEM,
-        prompt: `Question: ${question}\n\nSentences:\n${text}${analysed}`,
+        system: wording(SYSTEM, { role: 'writer' }),
+        prompt: wording(`Question: ${question}\n\nSentences:\n${text}${analysed}`, {
+          question,
+          text,
+          analysed,
+        }),
         output: SAID,
         answerTokens: 2500,
       });

@@ -1,8 +1,8 @@
 /** Lets cassettes of earlier releases match, which used another API, response format or transport. */
-import { isRecord } from '../../../core/values/json';
-import type { RecordedRequest } from '../../cassette/exchange';
-import { listBodiesWithoutJsonTool } from './earlier-zod';
-import type { Tape } from '../../cassette/tape';
+import { isRecord } from '../../core/values/json';
+import { hasJsonTool } from './earlier-recordings';
+import type { RecordedRequest } from './exchange';
+import type { Tape } from './tape';
 
 const NO_RESPONSES = 'The cassette has recordings of /chat/completions, and none of /responses';
 const NO_SCHEMA = 'The cassette has the request with another response_format';
@@ -14,16 +14,17 @@ const ONLY_STREAMED = 'The cassette has this request only as a stream';
  * schema from compatible servers and after any rejected schema, and streamed in batch rows.
  */
 export function refuseNewerFormat(
-  tape: Pick<Tape, 'has' | 'hasOnlyChat'>,
+  tape: Pick<Tape, 'hasEarlier' | 'hasOnlyChat'>,
   request: RecordedRequest,
 ): readonly [status: 400 | 404, message: string] | undefined {
   const { provider, path, body } = request;
   if (provider === 'openai' && path === '/responses' && tape.hasOnlyChat) return [404, NO_RESPONSES];
   if (isRecord(body) && body['stream'] === undefined) {
     const usage = path === '/chat/completions' ? { stream_options: { include_usage: true } } : {};
-    if (tape.has({ ...request, body: { ...body, stream: true, ...usage } })) return [400, ONLY_STREAMED];
+    if (tape.hasEarlier({ ...request, body: { ...body, stream: true, ...usage } }))
+      return [400, ONLY_STREAMED];
   }
-  const isRecorded = withWeakerFormats(body).some((weaker) => tape.has({ ...request, body: weaker }));
+  const isRecorded = withWeakerFormats(body).some((weaker) => tape.hasEarlier({ ...request, body: weaker }));
   return isRecorded ? [400, NO_SCHEMA] : undefined;
 }
 
@@ -35,5 +36,12 @@ function withWeakerFormats(body: unknown): Record<string, unknown>[] {
   if (format !== undefined) return [{ ...rest, response_format: anyJson }, rest];
   return isRecord(text) && 'format' in text
     ? [{ ...rest, text: { ...text, format: anyJson } }, rest]
-    : listBodiesWithoutJsonTool(body);
+    : withoutJsonTool(body);
+}
+
+function withoutJsonTool(body: Record<string, unknown>): Record<string, unknown>[] {
+  if (!hasJsonTool(body)) return [];
+  const { tools, tool_choice: _choice, ...rest } = body;
+  const others = (tools as unknown[]).slice(0, -1);
+  return [others.length === 0 ? rest : { ...rest, tools: others, tool_choice: { type: 'auto' } }];
 }
