@@ -67,8 +67,7 @@ import { type CadreStatus, type StatusOptions, readStatus, watchStatus } from '.
 import { TaskHandle } from './task-handle';
 import { Thread, type ThreadOptions } from '../features/thread/client/thread';
 import type { TaskLog } from '../client/event-log/task-log';
-import { DeprecatedMethods } from './compat/deprecated-methods';
-import { type MethodGroup, methodGroup } from './method-group';
+import { methodGroup } from './method-group';
 import { Agents } from '../client/crdt/replicas';
 import { TemporalBreakers } from '../client/breaker/breakers';
 import { TemporalBudgets } from '../client/budget/budgets';
@@ -130,7 +129,7 @@ export interface StartWorkflowOptions extends StartOptions {
 const MEMO_GOAL_MAXIMUM_LENGTH = 200;
 
 /** Starts and watches the tasks and sagas of one cadre. */
-export class CadreClient extends DeprecatedMethods {
+export class CadreClient {
   /** The Temporal client, with the converters, interceptors, plugins and encryption of the options. */
   readonly temporal: Client;
   readonly cadre: string;
@@ -138,15 +137,15 @@ export class CadreClient extends DeprecatedMethods {
   readonly artifacts: ArtifactStore;
   private readonly guard: TeamGuard | undefined;
   /** The leader of the cadre. */
-  readonly leader: MethodGroup<Leader, 'read', 'watch' | 'resign'>;
+  readonly leader: Pick<Leader, 'read' | 'watch' | 'resign'>;
   /** The circuit breakers that all workers share. */
-  readonly breakers: MethodGroup<TemporalBreakers, 'list', 'read' | 'watch' | 'operate'>;
+  readonly breakers: Pick<TemporalBreakers, 'list' | 'read' | 'watch' | 'operate'>;
   /** Limits and usage of the budgets. */
-  readonly budgets: MethodGroup<TemporalBudgets, 'list', 'read'>;
+  readonly budgets: Pick<TemporalBudgets, 'list' | 'read'>;
   /** The agents that remember tasks. */
-  readonly agents: MethodGroup<Agents, 'list', 'read' | 'decisions' | 'leave'>;
+  readonly agents: Pick<Agents, 'list' | 'read' | 'decisions' | 'leave'>;
   /** The knowledge that the agents share. */
-  readonly knowledge: MethodGroup<SharedKnowledge, 'read', 'watch' | 'check' | 'exchange' | 'clear'> & {
+  readonly knowledge: Pick<SharedKnowledge, 'read' | 'watch' | 'check' | 'exchange' | 'clear'> & {
     /** Returns the knowledge of the user whose `id` tasks have in this `field` of their context. Throws InputInvalid. */
     per(
       field: string,
@@ -161,7 +160,6 @@ export class CadreClient extends DeprecatedMethods {
 
   /** Uses a Temporal client. The caller must close it. */
   constructor(client: Client, options: Omit<CadreClientOptions, keyof ConnectionFlags> = {}) {
-    super();
     warnOfUnknown('CadreClient', options, {
       cadre: true,
       ids: true,

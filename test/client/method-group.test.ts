@@ -22,10 +22,9 @@ class Lamps {
 
 const lamps = methodGroup(new Lamps(), 'list', 'read', 'watch');
 
-test('a group has the named methods, and works as the first one', async () => {
+test('a group has the named methods', async () => {
   expect(await lamps.list()).toEqual(['hall']);
   expect(await lamps.read('hall')).toBe(true);
-  expect(await lamps()).toEqual(['hall']);
   expect(Object.keys(lamps)).toEqual(['list', 'read', 'watch']);
 });
 
