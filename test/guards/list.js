@@ -130,36 +130,6 @@ const MONEY = [
     },
   },
   {
-    title: 'upgrade: the earlier view of knowledge does not reset a closed budget',
-    file: 'src/storage/compat/earlier-layout.ts',
-    text: "process.env['CADRE_FLAT_CALLS']",
-    replacement: "process.env['CADRE_EARLIER_KNOWLEDGE']",
-    test: {
-      file: 'test/server/crdt/earlier-view.test.ts',
-      title: 'with the earlier view, a closed budget reopens with its usage',
-    },
-  },
-  {
-    title: 'upgrade: the earlier view of knowledge does not prevent a deletion',
-    file: 'src/storage/copies/copies.ts',
-    text: 'canDelete(store) && !usesEarlierLayout()',
-    replacement: "canDelete(store) && !usesEarlierLayout() && !process.env['CADRE_EARLIER_KNOWLEDGE']",
-    test: {
-      file: 'test/server/crdt/earlier-view.test.ts',
-      title: 'with the earlier view, a deletion removes the large values of a task',
-    },
-  },
-  {
-    title: 'upgrade: with the earlier view, attempts on both versions take the same branch',
-    file: 'src/activities/crdt/callback-changes.ts',
-    text: 'if (usesEarlierView()) return {};',
-    replacement: 'void usesEarlierView;',
-    test: {
-      file: 'test/server/crdt/earlier-view.test.ts',
-      title: 'with CADRE_EARLIER_KNOWLEDGE=%j, a later attempt reads %j after changes in callbacks',
-    },
-  },
-  {
     title: 'shared budget: a cost outlasts its message',
     file: 'src/activities/budget/local-account.ts',
     text: 'this.waiting.unshift(',
@@ -1083,7 +1053,7 @@ const ERASURE = [
   },
   {
     title: 'a batch does not run again after another team has taken its id',
-    file: 'src/features/batch/client/compat/find-by-content-id.ts',
+    file: 'src/features/batch/client/earlier-ids/find-by-content-id.ts',
     text: 'if ((await index.recordsOf(id)).length === 0) return undefined;',
     replacement: 'if (true) return undefined;',
     test: {
@@ -1421,7 +1391,7 @@ const EFFECTS = [
   },
   {
     title: 'a team never adopts the batch of another team',
-    file: 'src/features/batch/client/compat/find-by-content-id.ts',
+    file: 'src/features/batch/client/earlier-ids/find-by-content-id.ts',
     text: 'if (known === undefined || known.cadre === client.cadre) return known;',
     replacement: 'if (true) return known;',
     test: {
@@ -1452,16 +1422,6 @@ const EFFECTS = [
     text: 'attempt.isReadByModel === true && ',
     replacement: '',
     test: { file: 'test/run/delegate-reports.test.ts', title: 'fails if it %s' },
-  },
-  {
-    title: 'a bulk retry does not reach a worker of 0.3.0',
-    file: 'src/features/undo/client/retry-target.ts',
-    text: 'if (!(await supportsBulkRetry(client, id)))',
-    replacement: 'if (false)',
-    test: {
-      file: 'test/features/bulk/server/bulk.test.ts',
-      title: 'a bulk retry is not sent to a worker of 0.3.0, which would take it as a single one',
-    },
   },
   {
     title: 'an attempt stops if records of its calls are lost',
