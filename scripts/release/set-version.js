@@ -19,7 +19,7 @@ function checkVersion(version) {
 /** Returns the changed files. If a file lacks an expected text, it throws and changes none. */
 function setVersion(version) {
   const texts = new Map();
-  for (const { file, from, to, isOptional } of listEdits(readVersion(), version)) {
+  for (const { file, from, to, isOptional } of listEdits(version)) {
     const text = texts.get(file) ?? read(file);
     const edited = text.replace(from, to);
     if (edited !== text) texts.set(file, edited);
@@ -30,10 +30,9 @@ function setVersion(version) {
   return [...texts.keys()];
 }
 
-/** An edit is optional if a release may have no patches or no steps for the upgrade. */
-function listEdits(current, version) {
+/** The edit of the patches is optional, because a release may have none. */
+function listEdits(version) {
   const today = new Date().toISOString().slice(0, 10);
-  const [oldAnchor, newAnchor] = [current, version].map((one) => one.replaceAll('.', ''));
   const ownVersion = { from: /("name": "cadre",\s+"version": )"[^"]+"/g, to: `$1"${version}"` };
   const packedFile = { from: /cadre-\d+\.\d+\.\d+\.tgz/g, to: `cadre-${version}.tgz` };
   const patches = 'src/workflows/patches.ts';
@@ -43,18 +42,6 @@ function listEdits(current, version) {
     { file: 'README.md', ...packedFile },
     { file: 'docs/getting-started.md', ...packedFile },
     { file: 'CHANGELOG.md', from: /^## Unreleased$/m, to: `## ${version} - ${today}` },
-    {
-      file: 'CHANGELOG.md',
-      from: `#from-${oldAnchor})`,
-      to: `#from-${oldAnchor}-to-${newAnchor})`,
-      isOptional: true,
-    },
-    {
-      file: 'docs/upgrading.md',
-      from: `## From ${current}\n`,
-      to: `## From ${current} to ${version}\n`,
-      isOptional: true,
-    },
     {
       file: 'src/core/team/generation.ts',
       from: /(?<=GENERATION = )\d+/,

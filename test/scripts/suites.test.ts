@@ -189,7 +189,6 @@ describe('the release command', () => {
     'README.md',
     'CHANGELOG.md',
     'docs/getting-started.md',
-    'docs/upgrading.md',
     'src/workflows/patches.ts',
     'src/core/team/generation.ts',
   ];
@@ -203,8 +202,7 @@ describe('the release command', () => {
     checkout.write('package-lock.json', JSON.stringify({ ...own, packages: { '': own } }, null, 2));
     for (const page of ['README.md', 'docs/getting-started.md'])
       checkout.write(page, 'npm install ./cadre-1.9.0.tgz\n');
-    checkout.write('CHANGELOG.md', '## Unreleased\n[Upgrading](docs/upgrading.md#from-190)\n');
-    checkout.write('docs/upgrading.md', '## From 1.9.0\n## From 1.8.0 to 1.9.0\n');
+    checkout.write('CHANGELOG.md', '## Unreleased\n- A change\n');
     checkout.write('src/workflows/patches.ts', "a: '1.9.0', b: 'unreleased', c: 'unreleased',");
     checkout.write('src/core/team/generation.ts', 'export const GENERATION = 9;');
     checkout.write('test/a.long.test.ts', logging('a'));
@@ -230,8 +228,7 @@ describe('the release command', () => {
     expect(read('package.json')).toContain('"version": "1.10.0"');
     expect(read('package-lock.json').match(/"version": "1\.10\.0"/g)).toHaveLength(2);
     expect(read('README.md') + read('docs/getting-started.md')).not.toContain('1.9.0');
-    expect(read('CHANGELOG.md')).toMatch(/^## 1\.10\.0 - \d{4}-\d\d-\d\d\n.*#from-190-to-1100\)\n$/);
-    expect(read('docs/upgrading.md')).toBe('## From 1.9.0 to 1.10.0\n## From 1.8.0 to 1.9.0\n');
+    expect(read('CHANGELOG.md')).toMatch(/^## 1\.10\.0 - \d{4}-\d\d-\d\d\n- A change\n$/);
     expect(read('src/workflows/patches.ts')).toBe("a: '1.9.0', b: '1.10.0', c: '1.10.0',");
     expect(read('src/core/team/generation.ts')).toBe('export const GENERATION = 10;');
   });
