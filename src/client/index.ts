@@ -114,6 +114,8 @@ export type { HistoryFact } from '../core/event-log/history-facts';
 export { TaskProjection } from '../core/event-log/projection';
 export type { DeployWorkersOptions, WorkerVersions } from './deployment/workers';
 export type { DeployedWorkers } from './deployment/deploy-workers';
+export type { AdoptOptions, AdoptedField, Adoption } from './team-record/adopt';
+export type { TeamRecord } from './team-record/team-record';
 export type { TaskLineage } from './task/task-lineage';
 export type { ForkOptions, Forked } from './task/fork';
 export type { BulkPreview, BulkReport } from '../features/bulk/core/bulk';
