@@ -204,7 +204,8 @@ function resolveTeam({
   workflowsPath,
   ...team
 }: Omit<TestCadreOptions, 'environment'>): ReturnType<typeof workerOptions> {
-  return { ...workerOptions(resolveConfig(team, process.cwd())), ...omitUndefined({ workflowsPath }) };
+  const config = { ...team, ...omitUndefined({ workflows: workflowsPath }) };
+  return workerOptions(resolveConfig(config, process.cwd()));
 }
 
 /**

@@ -62,7 +62,7 @@ test.each([
   [['note', '--version', '1.2.3'], /does not take --version: cadre run note --topic <string>/],
   [['note', '--topc', 'x'], /does not take --topc: cadre run note --topic <string>/],
   [['note', '--input', '{'], /--input is not JSON/],
-  [['nota', '--topic', 'x'], /unknown option '--topic': "nota" is not the name of a task \(tasks: note\)/],
+  [['nota', '--topic', 'x'], /No task is named "nota" \(tasks: note\)/],
 ])('cadre run %j is rejected before anything starts', async (args, message) => {
   const ended = await cli.run(['run', ...args]);
   expect(ended.code).toBe(2);
