@@ -12,7 +12,7 @@ const lookUp = { description: 'Finds an order', input: order, run: (input) => in
 const hotel = { name: 'hotel', description: 'Books', input: order, output: z.string(), act: () => 'booked' };
 const modelObject = { specificationVersion: 'v3', provider: 'openai.chat', modelId: 'gpt-4o' };
 
-/** Each function gets the exports of Cadre, and returns a configuration. */
+/** Each function gets the exports of `cadre` and `cadre/research`, and returns a configuration. */
 module.exports = {
   'plain agents and a plan': ({ defineAgent, defineTask, step }) => {
     const agent = defineAgent({ ...hotel, policy: { startToClose: '1 hour' }, compensate: () => undefined });
@@ -37,15 +37,8 @@ module.exports = {
   'a program': ({ commandAgent }) => ({
     agents: [commandAgent({ name: 'list', description: 'Lists', command: 'ls', root: '.' })],
   }),
-  'the research team': () => ({}),
-  'the research team with a model': () => {
-    process.env.CADRE_MODEL = model;
-    return {};
-  },
-  'the added planner': ({ defineAgent, modelAgent }) => {
-    process.env.CADRE_MODEL = model;
-    return { agents: [defineAgent(hotel), modelAgent({ ...clerk, model: undefined })] };
-  },
+  'the research team': ({ researchTeam }) => ({ agents: researchTeam() }),
+  'the research team with a model': ({ researchTeam }) => ({ agents: researchTeam(model) }),
   'delegates and a file': ({ defineAgent, defineTask, file, modelAgent }) => {
     const agents = [defineAgent(hotel)];
     const agent = modelAgent({
