@@ -18,6 +18,9 @@ jobs:
         node: [20, 22, 24]
     steps:
       - uses: actions/checkout@v7
+        with:
+          # Some tests read the last release from the history.
+          fetch-depth: 0
       - uses: ./.github/actions/set-up
         with:
           node: ${{ matrix.node }}
@@ -28,6 +31,9 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
+        with:
+          # Some tests read the last release from the history.
+          fetch-depth: 0
       - uses: ./.github/actions/set-up
         with:
           node: 24

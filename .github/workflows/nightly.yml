@@ -18,6 +18,9 @@ jobs:
         suite: [long, simulation, stack, fleet]
     steps:
       - uses: actions/checkout@v7
+        with:
+          # Some tests read the last release from the history.
+          fetch-depth: 0
       - uses: ./.github/actions/set-up
         with:
           node: 24

@@ -13,7 +13,7 @@ import { cacheFolder } from '../../src/storage/folders';
 import { CLI, Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { startDevServer } from '../support/dev-server';
 import type { TemporaryFolder } from '../support/temporary-folder';
-import { codeBlocks } from './code-blocks';
+import { type ReadPage, codeBlocks } from './code-blocks';
 
 /** This folder is in the repository, so that `cadre` and its dependencies are found. */
 const FOLDER = join(ROOT, '.cache', 'programs');
@@ -56,12 +56,12 @@ function toPattern(line: string): string {
   return `${line.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll('…', '.*')}\\n`;
 }
 
-export function hasPrograms(page: string): boolean {
-  return codeBlocks(page).some(({ note }) => note === 'tested');
+export function hasPrograms(page: string, read?: ReadPage): boolean {
+  return codeBlocks(page, read).some(({ note }) => note === 'tested');
 }
 
-/** Returns a description of each command whose output differs. `onOutput` receives the output of all commands. */
-export async function runPrograms(page: string, onOutput?: (text: string) => void): Promise<string[]> {
+/** Returns a description of each command whose output differs. It begins with `PAGE:LINE: $ COMMAND`. */
+export async function runPrograms(page: string, read?: ReadPage): Promise<string[]> {
   mkdirSync(FOLDER, { recursive: true });
   const path = mkdtempSync(join(FOLDER, 'page-'));
   const testServer = await fetchTestServerBinary({
@@ -79,13 +79,12 @@ export async function runPrograms(page: string, onOutput?: (text: string) => voi
   const started: CliProcess[] = [];
   const problems: string[] = [];
   try {
-    for (const { code, note, line } of codeBlocks(page)) {
+    for (const { code, note, line } of codeBlocks(page, read)) {
       const name = /^file: (\S+)$/.exec(note ?? '')?.[1] ?? /^\/\/ ([\w./-]+\.m?[jt]s)\b/.exec(code)?.[1];
       if (name !== undefined) writeFile(join(path, name), code);
       if (note !== 'tested') continue;
       for (const [, command = '', shown = ''] of code.matchAll(/^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)/gm)) {
         const { actual, matches } = await runCommand(cli, command, shown, started);
-        onOutput?.(`$ ${command}\n${actual}`);
         if (!matches)
           problems.push(`${page}:${line}: $ ${command}\nThe page shows:\n${shown}It prints:\n${actual}`);
       }

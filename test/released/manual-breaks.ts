@@ -1,0 +1,12 @@
+/** A place in the manual of the last release that no longer works, on purpose. */
+export interface ManualBreak {
+  /** `compiles` for an error of the compiler, and `runs` for a command whose output differs. */
+  readonly check: 'compiles' | 'runs';
+  /** The start of the reported problem: `PAGE:LINE:`, and for a command also ` $ COMMAND`. */
+  readonly at: string;
+  /** Text of the changelog's line that gives the upgrade step. */
+  readonly changelog: string;
+}
+
+/** Empty this list when `LAST_RELEASE` changes. */
+export const MANUAL_BREAKS: readonly ManualBreak[] = [];
