@@ -11,14 +11,19 @@ import { chatTransport } from '../../../../src/entries/chat';
 import { type ChatMessage, chatHandler } from '../../../../src/entries/http';
 import { ScriptedModel } from '../../../../src/testing';
 import { until } from '../../../support/cli';
+import { LAST_RELEASE } from '../../../support/released-checkout';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
 
 type Options = { api: string; fetch: (url: string | URL | Request, init?: RequestInit) => Promise<Response> };
 type MakeTransport = (options: Options) => ChatTransport<ChatMessage>;
 
+const released = jest.requireActual<{ chatTransport: MakeTransport }>(
+  `../../../released/${LAST_RELEASE}/built-chat.js`,
+);
 const TRANSPORTS: [string, MakeTransport][] = [
   ['cadre/chat', chatTransport],
+  ['the last release', released.chatTransport],
   ['DefaultChatTransport', (options) => new DefaultChatTransport(options)],
 ];
 const tool = { description: 'For tests', input: z.object({}) };
