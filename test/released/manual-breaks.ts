@@ -9,4 +9,10 @@ export interface ManualBreak {
 }
 
 /** Empty this list when `LAST_RELEASE` changes. */
-export const MANUAL_BREAKS: readonly ManualBreak[] = [];
+export const MANUAL_BREAKS: readonly ManualBreak[] = [
+  {
+    check: 'compiles',
+    at: 'docs/reference/define-config.md:8:',
+    changelog: '`defineConfig` and the option `embedded` are removed',
+  },
+];
