@@ -232,8 +232,9 @@ test.each([0, 1])(
 );
 
 test('without a worker, many reads of a turn that has no task send one signal', async () => {
-  const { temporal, artifacts } = cadre.client;
-  const thread = new CadreClient(temporal, { cadre: 'idle', artifacts }).thread('read', { agent: 'echo' });
+  const client = new CadreClient(cadre.client.temporal, { cadre: 'idle', artifacts: cadre.client.artifacts });
+  const { temporal } = client;
+  const thread = client.thread('read', { agent: 'echo' });
   jest.spyOn(temporal.workflow, 'start').mockRejectedValueOnce(LOST);
   await expect(thread.send('one')).rejects.toThrow('died');
   const signals = jest.spyOn(temporal.workflow, 'signalWithStart');
