@@ -214,7 +214,7 @@ export class CadreClient {
    * await client.close();
    */
   static async connect(options: CadreClientOptions = {}): Promise<CadreClient> {
-    const { cadre, ids, artifacts } = options;
+    const { cadre, ids, artifacts, ignoresRecord } = options;
     warnOfUnknown('CadreClient.connect', options, {
       address: true,
       namespace: true,
@@ -228,7 +228,10 @@ export class CadreClient {
     const extensions = extensionsIn(options);
     const client = await connect(withConnectionPlugins(resolveConnection(options), extensions));
     try {
-      return new CadreClient(client, { ...extensions, ...omitUndefined({ cadre, ids, artifacts }) });
+      return new CadreClient(client, {
+        ...extensions,
+        ...omitUndefined({ cadre, ids, artifacts, ignoresRecord }),
+      });
     } catch (error) {
       await client.connection.close();
       throw error;

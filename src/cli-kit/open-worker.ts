@@ -15,8 +15,9 @@ import { livePollers } from '../client/deployment/queue';
 import type { CommonFlags } from './options/connection-options';
 import { logLevel } from './options/log-level';
 import type { Output } from './output';
+import { isOtherRelease } from '../workers/admission/other-releases';
 import { warnOfOtherBuilds } from './with-worker';
-import { connectToServer } from './session';
+import { connectToServer, namesTeam } from './session';
 import { deploymentOf } from '../workers/deployment';
 import { warnModelConfig, writeModel } from './task/model-lines';
 import { omitUndefined } from '../core/values/omit-undefined';
@@ -79,7 +80,7 @@ export async function openWorker<Result>(
         ...workerOptions(config),
         artifacts: openArtifacts(),
         ledger: openLedger(),
-        ignoresRecord: config.file === undefined,
+        ignoresRecord: !namesTeam(config, flags),
         ...omitUndefined({ deployment, metrics, concurrency: flags.concurrency }),
         localLedger: flags.localLedger === true,
         shutdownGrace: flags.grace * 1000,
@@ -89,7 +90,10 @@ export async function openWorker<Result>(
       },
       flags.threads,
     );
-    warnOfOtherBuilds(await livePollers(temporal, taskQueue(cadre)), taskQueue(cadre), output);
+    // The worker does not poll next to another release, and reports its wait itself.
+    const pollers = await livePollers(temporal, taskQueue(cadre));
+    const rivals = pollers.filter(({ identity }) => !namesTeam(config, flags) || !isOtherRelease(identity));
+    warnOfOtherBuilds(rivals, taskQueue(cadre), output);
     return await run({ worker, at, temporal });
   } catch (error) {
     throw await explainTransportError(error, temporal);

@@ -87,7 +87,7 @@ async function withWebUi(to: ResolvedConnection): Promise<ResolvedConnection & {
 }
 
 /** Without a configuration and `--cadre`, a command has no team whose record it could check. */
-function namesTeam(config: LoadedConfig, flags: CommonFlags): boolean {
+export function namesTeam(config: LoadedConfig, flags: CommonFlags): boolean {
   return config.file !== undefined || flags.cadre !== undefined;
 }
 

@@ -1,6 +1,7 @@
 import { NativeConnection } from '@temporalio/worker';
 import { loadPrices } from '../models/cost/prices';
 import { CadreWorker } from '../assembly/cadre-worker';
+import { guardOf } from '../client/team-record/team-guard';
 import { workerOptions } from '../assembly/config';
 import { installRuntime } from '../workers/runtime';
 import type { CadreWorkerOptions } from '../workers/worker-options';
@@ -45,7 +46,7 @@ async function startWorker(
     client: client.temporal,
     namespace: at.namespace,
     artifacts: client.artifacts,
-    ignoresRecord: file === undefined,
+    ignoresRecord: guardOf(client.temporal) === undefined,
     ...workerOptions(config),
     ...options,
   });

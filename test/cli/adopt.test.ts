@@ -1,4 +1,5 @@
 // `cadre adopt`, and the commands of a machine that lacks the team's store or key.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readTeamRecord } from '../../src/client/team-record/team-record';
 import { ROOT, json } from '../support/cli';
@@ -6,12 +7,13 @@ import { CliStage } from '../support/cli-stage';
 import { OLD_KEY } from '../support/encryption';
 
 const CONFIG = `
-const { defineAgent, defineTask, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam, file } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 const { z } = require(${JSON.stringify(join(ROOT, 'node_modules', 'zod'))});
 const act = (_, { signal }) => new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
 const clerk = defineAgent({ name: 'clerk', description: 'Waits', input: z.string(), output: z.string(), act });
 const wait = defineTask({ name: 'wait', description: 'Waits', input: z.object({}), run: (_, { call }) => call(clerk, 'now') });
-module.exports = defineTeam({ cadre: 'shop', agents: [clerk], tasks: [wait] });
+const scan = defineTask({ name: 'scan', description: 'Reads', input: z.object({ doc: file() }), run: () => 'read' });
+module.exports = defineTeam({ cadre: 'shop', agents: [clerk], tasks: [wait, scan] });
 `;
 
 let cli: CliStage;
@@ -63,4 +65,37 @@ test('a command that needs no server stores no clear text while the server runs'
   await worker.says(/worker ready/);
   const ended = await cli.run(['knowledge', '--per', 'user=ada', '--remember', 'Ill', '--json', ...team]);
   expect(json(ended)).toMatchObject({ error: { type: 'EncryptionKeyMissing' } });
+});
+
+describe('without the key of an encrypted team', () => {
+  const NO_KEY = { error: { type: 'EncryptionKeyMissing' } };
+  const team = ['--cadre', 'ward', '--json'];
+  let store: Record<string, string>;
+
+  beforeAll(async () => {
+    store = { CADRE_ARTIFACTS: join(cli.folder.path, 'ward') };
+    const variables = { ...store, CADRE_ENCRYPTION_KEYS: OLD_KEY };
+    const worker = cli.start(['worker', '--role', 'agents', '--cadre', 'ward', ...config], variables);
+    await worker.says(/worker ready/);
+    worker.kill('SIGKILL');
+  });
+
+  test('cadre run stores no file', async () => {
+    const file = cli.folder.write('patient.txt', 'Lovelace');
+    expect(json(await cli.run(['run', 'scan', '--doc', file, ...team, ...config], store))).toMatchObject(
+      NO_KEY,
+    );
+    expect(existsSync(join(cli.folder.path, 'ward', 'copies'))).toBe(false);
+  });
+
+  test('a worker that has only the name of the team does not start', async () => {
+    expect(json(await cli.run(['worker', '--role', 'agents', ...team], store))).toMatchObject(NO_KEY);
+  });
+
+  test('cadre doctor fails', async () => {
+    expect(json(await cli.run(['doctor', ...team, ...config], store))).toMatchObject({
+      ok: false,
+      findings: expect.arrayContaining([expect.objectContaining({ check: 'record', kind: 'failed' })]),
+    });
+  });
 });

@@ -1096,6 +1096,16 @@ const EFFECTS = [
     },
   },
   {
+    title: 'record: a first worker refuses a store without the chats of its team',
+    file: 'src/workers/admission/admission.ts',
+    text: 'await findLostChats(client, cadre, artifacts)',
+    replacement: 'undefined',
+    test: {
+      file: 'test/server/team-record/store-and-key.test.ts',
+      title: 'a first worker is refused if Temporal lists chats that its store lacks',
+    },
+  },
+  {
     title: 'record: a worker refuses the default folder with a remote Temporal',
     file: 'src/assembly/cadre-worker.ts',
     text: 'if (usesRecord) refuseDefaultFolder(options.artifacts, address);',

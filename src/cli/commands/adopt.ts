@@ -46,7 +46,7 @@ async function runAdopt(parts: readonly AdoptedField[], flags: AdoptFlags, outpu
   );
   for (const { message } of differences) output.warn(message);
   const offered = flags.yes || parts.length === 0 ? differences.map(({ field }) => field) : parts;
-  for (const part of record === undefined ? [] : offered)
+  for (const part of record === undefined ? offered.filter((one) => one === 'store') : offered)
     output.line(`  → To change it, run \`cadre adopt ${part} --yes\`. ${CONSEQUENCES[part]}`);
   output.value(adoption);
   return EXIT.done;

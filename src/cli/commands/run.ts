@@ -11,8 +11,7 @@ import { shownJson } from '../../core/values/json';
 import { type TaskInput, makeGoal, parseTaskInput } from '../../core/task/input';
 import { validatePlan } from '../../core/task/plan';
 import { readJsonFile } from '../../util/files/text-file';
-import { openArtifacts } from '../../storage/open-artifacts';
-import { withStoredFiles } from '../task/file-fields';
+import { storeInputFiles } from '../task/file-fields';
 import { BUDGET_FLAG, BUDGET_HELP } from '../../cli-kit/options/budget-flag';
 import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
 import type { Execute } from '../../cli-kit/execute';
@@ -35,9 +34,7 @@ import {
   scopeOfFlags,
   takeScopeFlags,
 } from '../../cli-kit/options/scope-flags';
-import { keyringFor } from '../../client/extensions/extend-client';
 import { PACKAGE } from '../../util/package-folders';
-import { withoutOwnerYet } from '../../storage/copies/upload';
 
 interface RunFlags extends CommonFlags, StartFlags {
   readonly docs?: string;
@@ -176,9 +173,7 @@ async function namedStart(
   config: LoadedConfig,
 ): Promise<TaskStart> {
   const { name, workflow } = task;
-  const given = await withStoredFiles(task, readFields(fields, flags.input, task), () =>
-    withoutOwnerYet(openArtifacts(process.env, keyringFor(config.encryptionKeys))),
-  );
+  const given = await storeInputFiles(task, readFields(fields, flags.input, task), flags);
   const goal = makeGoal(name, given);
   const checked = await checkedTaskInput(task, given).catch((error) => {
     throw withUsage(error, task, given);

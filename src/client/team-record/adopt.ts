@@ -44,7 +44,12 @@ export async function adopt(
   if (!Array.isArray(confirm) || !confirm.every((field: AdoptedField) => ADOPTED_FIELDS.includes(field)))
     throw inputInvalid('`confirm`', 'a list of "store", "encryption" and "generation"', confirm);
   const before = await readTeamRecord(client, cadre);
-  if (before === undefined) return { adopted: [], differences: [] };
+  if (before === undefined) {
+    if (!confirm.includes('store')) return { adopted: [], differences: [] };
+    // The first worker accepts a store that has an id.
+    await ensureStoreId(artifacts);
+    return { adopted: ['store'], differences: [] };
+  }
   const hasKey = keyringOf(client) !== undefined;
   await changeTeamRecord(client, cadre, async (current = before) => {
     const { generation, ...others } = current;

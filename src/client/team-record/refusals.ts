@@ -13,7 +13,7 @@ export async function compareStore(
   if (record?.store === undefined) return undefined;
   const id = await readStoreId(artifacts);
   if (id === record.store) return undefined;
-  const found = id === undefined ? 'has no id, so it is new or was emptied' : `has the id ${id}`;
+  const found = id === undefined ? 'has no id, so no worker of this release has used it' : `has the id ${id}`;
   return new CadreError(
     'StoreMismatch',
     `The team "${cadre}" keeps its data in the store ${record.store}, but ${locationOf(artifacts) ?? 'the store of this process'} ${found}`,

@@ -9,6 +9,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import { ensureStoreId } from '../../storage/store-id';
 import { pause } from '../../util/waiting';
 import { hasEncryptedTask } from './encrypted-task';
+import { findLostChats } from './lost-chats';
 import { type PooledAgent, findOtherReleases } from './other-releases';
 
 /** Pause in ms between two checks of a waiting worker. */
@@ -38,7 +39,8 @@ export async function requestAdmission(applicant: Applicant): Promise<readonly s
     const refusal =
       (deployment === undefined ? compareGeneration(cadre, current) : undefined) ??
       compareKey(cadre, current, hasKey) ??
-      (await compareStore(cadre, current, artifacts));
+      (await compareStore(cadre, current, artifacts)) ??
+      (current?.store === undefined ? await findLostChats(client, cadre, artifacts) : undefined);
     if (refusal !== undefined) throw refusal;
     const takesOver = deployment === undefined && current?.generation !== GENERATION;
     awaited = takesOver ? await findOtherReleases(client, cadre, agents) : [];

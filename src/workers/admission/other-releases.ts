@@ -30,7 +30,8 @@ export async function findOtherReleases(
     .sort();
 }
 
-function isOtherRelease(identity: string): boolean {
+/** Returns true for the identity of a Cadre worker with another generation. */
+export function isOtherRelease(identity: string): boolean {
   const parsed = parseIdentity(identity);
   return parsed !== undefined && parsed.generation !== GENERATION;
 }

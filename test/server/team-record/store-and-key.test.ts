@@ -46,6 +46,22 @@ describe('the store', () => {
     await expect(stage.startWorker({ artifacts: stage.store('copy') })).resolves.toBeDefined();
   });
 
+  test('a first worker is refused if Temporal lists chats that its store lacks', async () => {
+    await stage.client().thread('chat', { agent: 'clerk' }).send('Lovelace');
+    await until(async () => (await stage.temporal.workflow.count(`TaskQueue = "${stage.cadre}"`)).count > 0);
+    await expect(stage.startWorker({ artifacts: stage.store('empty') })).rejects.toMatchObject(MISMATCH);
+    expect(await stage.record()).toBeUndefined();
+    await expect(stage.startWorker()).resolves.toBeDefined();
+  });
+
+  test('a first worker accepts a store without those chats after an adoption', async () => {
+    await stage.client().thread('chat', { agent: 'clerk' }).send('Lovelace');
+    await until(async () => (await stage.temporal.workflow.count(`TaskQueue = "${stage.cadre}"`)).count > 0);
+    const artifacts = stage.store('empty');
+    await stage.client({ artifacts }).adopt({ confirm: ['store'] });
+    await expect(stage.startWorker({ artifacts })).resolves.toBeDefined();
+  });
+
   test('only one of two first workers with different stores starts', async () => {
     const starts = ['first', 'second'].map((name) => stage.startWorker({ artifacts: stage.store(name) }));
     const results = await Promise.allSettled(starts);

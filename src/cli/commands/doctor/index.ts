@@ -7,7 +7,7 @@ import { encryptArtifacts } from '../../../storage/encryption/encrypt-artifacts'
 import { openKeyring } from '../../../storage/encryption/keyring';
 import { openArtifacts } from '../../../storage/open-artifacts';
 import { type Output, table } from '../../../cli-kit/output';
-import { configOf, locateServer } from '../../../cli-kit/session';
+import { configOf, locateServer, namesTeam } from '../../../cli-kit/session';
 import { checkAddresses } from './database';
 import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';
@@ -18,6 +18,7 @@ import { checkNativeConnection } from './native-connection';
 import { checkOtherTeams } from './other-teams';
 import { checkCadre, checkServer } from './server';
 import { checkArtifacts, checkLedger, checkStreams } from './storage';
+import { checkTeamRecord } from './team-record';
 import { findOperatorWaits } from '../../../models/tools/operator-waits';
 import { withConnectionPlugins } from '../../../client/connection/connection';
 import { extendClient, keyringOf } from '../../../client/extensions/extend-client';
@@ -80,6 +81,8 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
       const temporal = extended ?? client;
       const artifacts = encryptArtifacts(openArtifacts(), keyringOf(temporal));
       await checkOtherTeams({ temporal, cadre: config.cadre, artifacts }, add);
+      if (namesTeam(config, flags))
+        await attempt('record', add, () => checkTeamRecord(temporal, config.cadre, artifacts, add));
     }
     await client.connection.close();
   }
