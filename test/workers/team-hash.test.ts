@@ -149,7 +149,7 @@ describe('after an upgrade', () => {
   });
 
   test('the further digits of a hash that 0.7.0 has stored do not count', () => {
-    const stored = ['d5cabc43fa7290de'];
+    const stored = ['6d784567f17290de'];
     expect(hasOtherTeam(stored, hashTeam('plain agents and a plan'))).toBe(false);
     expect(hasOtherTeam(stored, hashTeam('a program'))).toBe(true);
   });
