@@ -48,6 +48,7 @@ import { modelName } from './providers/model-object';
 import { announceNextCall } from '../storage/transcript/view';
 import { buildEarlierPrompt } from './earlier-conversations/earlier-prompt';
 import { BOARD_TOOLS } from './board/post-note';
+import { wording } from '../util/wording';
 
 /** A model agent after the checks of its options. */
 export interface CheckedAgent<Input, Output> {
@@ -328,6 +329,7 @@ async function readWithSdk<Output>(
       value: (await output.parseCompleteOutput({ text }, { response, usage, finishReason })) as Output,
     };
   } catch (error) {
-    return { problem: failureInfo(error).message };
+    const { message } = failureInfo(error);
+    return { problem: wording(message, { problem: message }) };
   }
 }

@@ -10,6 +10,7 @@ import { type Role, type UntrustedOutputs, describeChoices } from './role';
 import { countOf } from '../../core/text/count-of';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOfSplitBallots } from './warn-of-ballots';
+import { wording } from '../../util/wording';
 
 type Choice = Omit<ArbitrateOutcome, 'term' | 'decisions'>;
 
@@ -56,7 +57,10 @@ function makeArbiterRole(request: ArbitrateRequest): Role<Choice> {
   const { choices, voted = {} } = request;
   const task = 'You decide a vote that has missed its quorum. Put your decision into `choice`.';
   return {
-    rules: choices === undefined ? task : `${task}\n${describeChoices(choices, inputSteps(voted))}`,
+    rules: wording(choices === undefined ? task : `${task}\n${describeChoices(choices, inputSteps(voted))}`, {
+      role: 'arbiter',
+      choices,
+    }),
     read: (output) => arbitersChoice(output, request),
   };
 }

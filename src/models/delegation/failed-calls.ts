@@ -6,6 +6,7 @@ import { type CallStore, openCallStore } from '../../storage/calls/call-places';
 import { readAccount } from '../../storage/calls/read-account';
 import type { Authored } from '../../core/thread/records';
 import { toMessages } from '../prompts/prompt';
+import { wording } from '../../util/wording';
 
 /** Matches the text that {@link withFailedCalls} adds. */
 export const FAILED_CALLS_NOTE = /\[An earlier call of you has failed\. [^\n]*\]\n\n/g;
@@ -20,7 +21,7 @@ export async function withFailedCalls(
   if (remembering?.failed === undefined) return prompt;
   const account = await readAccount(remembering.failed, openCallStore(store));
   if (isWhollyUndone(account)) return prompt;
-  const note = `[An earlier call of you has failed. ${formatAccount(account).join(' ')}]\n\n`;
+  const note = `${wording(`[An earlier call of you has failed. ${formatAccount(account).join(' ')}]`)}\n\n`;
   const messages = toMessages(prompt);
   const first = messages.find((message) => message.role === 'user');
   if (first === undefined) return prompt;
@@ -29,7 +30,6 @@ export async function withFailedCalls(
     isFromUser ? { writtenBy: 'cadre', joinedTexts: [{ length, writtenBy: 'user' }] } : {};
   if (typeof first.content === 'string')
     return messages.with(index, { ...first, content: note + first.content, ...nameAuthors(first.content) });
-  // The note joins an existing text if possible, so that cassettes can ignore it.
   const part = first.content.find((one) => one.type === 'text');
   const content = part
     ? first.content.with(first.content.indexOf(part), {

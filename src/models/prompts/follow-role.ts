@@ -4,6 +4,7 @@ import { failureInfo } from '../../core/errors/failure-info';
 import { BROKEN_RULE, ROLE_RULES } from '../../core/prompts/role-texts';
 import { canRepair } from '../loop/read-answer';
 import type { Conversing } from '../loop/transcript';
+import { readSupplied, wording } from '../../util/wording';
 
 type Opened<Value> = Omit<Conversing<Value>, 'prompt'>;
 
@@ -13,7 +14,7 @@ export function followRole<Value>(conversation: Opened<Value>, role: Role): Open
   if (settings.output === undefined && role.acceptsText !== true) return conversation;
   return {
     ...conversation,
-    system: [...system, `${ROLE_RULES} ${role.rules}`],
+    system: [...system, describeRole(role)],
     async read(answer, text, output) {
       const reading = await conversation.read(answer, text, output);
       // After the last repair, the activity's own check fails the agent, as it does for an agent in code.
@@ -26,4 +27,8 @@ export function followRole<Value>(conversation: Opened<Value>, role: Role): Open
       }
     },
   };
+}
+
+function describeRole({ rules }: Role): string {
+  return wording(`${ROLE_RULES} ${rules}`, readSupplied(rules) ?? { rules });
 }

@@ -7,6 +7,7 @@ import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import { isRecord } from '../../core/values/json';
 import { escapeLabels } from '../../storage/transcript/as-text';
 import { markWithoutGuard, untrusted } from '../../util/untrusted';
+import { wording } from '../../util/wording';
 
 type KnownAuthors = Pick<AttemptState, 'authors' | 'untrustedOutputs'>;
 export type InputSources = Pick<AgentContext, 'inputFrom'> & KnownAuthors;
@@ -26,19 +27,23 @@ export function formatInput(
 ): string[] {
   if (input === undefined || input === null) return [];
   // The marks would tell the model to ignore its request. The request may quote a stranger who imitates a speaker.
-  if (authors?.isRequest) return [`Input:\n${escapeLabels(toText(input))}`];
+  if (authors?.isRequest) return [labelInput(escapeLabels(toText(input)))];
   const needs = listNeeds(input);
   if (needs !== undefined) {
     return Object.entries(needs).map(([step, output]) => {
       const isPlain = authors?.trustedSteps?.includes(step);
       const text = isPlain ? toText(output) : untrusted(`step ${step}`, toText(output));
-      return `Output of step ${step}:\n${text}`;
+      return wording(`Output of step ${step}:\n${text}`, { step, output: text });
     });
   }
   const steps = listUntrustedSteps(inputFrom, authors);
-  if (steps.length > 0) return [`Input:\n${untrusted(describeOrigin(steps), toText(input))}`];
+  if (steps.length > 0) return [labelInput(untrusted(describeOrigin(steps), toText(input)))];
   const hasOutputs = untrustedOutputs !== undefined && untrustedOutputs.origins.size > 0;
-  return [`Input:\n${hasOutputs ? markOutputs(input, untrustedOutputs) : toText(input)}`];
+  return [labelInput(hasOutputs ? markOutputs(input, untrustedOutputs) : toText(input))];
+}
+
+function labelInput(input: string): string {
+  return wording(`Input:\n${input}`, { input });
 }
 
 /** Returns the input of a leader agent as JSON, with marks around each untrusted output. */
