@@ -282,7 +282,7 @@ function warnOfEarlier(path: string): void {
   if (warned.has(resolvePath(path))) return;
   warned.add(resolvePath(path));
   process.emitWarning(
-    `The cassette ${path} is from Cadre 0.7.0 or earlier, so it does not notice changed prompts. Before you change one, ${UPGRADE}`,
+    `The cassette ${path} is from Cadre 0.7.0 or earlier, so it notices only some changes of prompts. Before you change one, ${UPGRADE}`,
     { code: 'CADRE_EARLIER_CASSETTE' },
   );
 }

@@ -245,12 +245,12 @@ describe('a cassette of an earlier version', () => {
   }
 
   test('gives the reply to the most similar request, and warns once', async () => {
-    await recordEarlier('From Rome to Oslo?', 'From Oslo to Rome?');
+    await recordEarlier('Say: From Rome to Oslo?', 'Say: From Oslo to Rome?');
     const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     try {
       await (await replaying()).close();
       const replay = await replaying();
-      expect([await ask('Say: From Oslo to Rome?'), await ask('Say: From Rome to Oslo?')]).toEqual([
+      expect([await ask('From Oslo to Rome?'), await ask('From Rome to Oslo?')]).toEqual([
         'answer 2',
         'answer 1',
       ]);
@@ -263,19 +263,28 @@ describe('a cassette of an earlier version', () => {
     }
   });
 
+  test.each(['replay', 'upgrade'] as const)('misses a changed input in the mode %s', async (mode) => {
+    await recordEarlier('About Oslo?');
+    const before = written();
+    const cassette = await replaying({ mode });
+    await expect(ask('About Paris?')).rejects.toThrow('does not have this request');
+    await expect(cassette.close()).rejects.toThrow('does not have this request');
+    expect(written()).toBe(before);
+  });
+
   test('is upgraded without a key, and keeps the recordings of other tests for a later upgrade', async () => {
-    await recordEarlier('One?', 'Two?');
+    await recordEarlier('Say: One?', 'Say: Two?');
     const first = await replaying({ mode: 'upgrade' });
-    expect(await ask('Say: One?')).toBe('answer 1');
+    expect(await ask('One?')).toBe('answer 1');
     await first.close();
     const partial = await replaying();
-    await expect(ask('Say: Two?')).rejects.toThrow('not upgraded yet');
+    await expect(ask('Two?')).rejects.toThrow('not upgraded yet');
     await expect(partial.close()).rejects.toThrow('does not have this request');
     const second = await replaying({ mode: 'upgrade' });
-    expect(await ask('Say: Two?')).toBe('answer 2');
+    expect(await ask('Two?')).toBe('answer 2');
     await second.close();
     const replay = await replaying();
-    expect([await ask('Say: Two?'), await ask('Say: One?')]).toEqual(['answer 2', 'answer 1']);
+    expect([await ask('Two?'), await ask('One?')]).toEqual(['answer 2', 'answer 1']);
     await replay.close();
   });
 

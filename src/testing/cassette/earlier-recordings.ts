@@ -1,9 +1,10 @@
 /**
  * Finds the reply among recordings of 0.7.0 and earlier. They do not show which texts were Cadre's own, so the most
- * similar request counts.
+ * similar request counts, if it has the user's words.
  */
-import { valueAt } from '../../core/values/json';
+import { isRecord, parseJson, valueAt } from '../../core/values/json';
 import type { RecordedRequest } from './exchange';
+import { isAnswer, readMessages } from './supplied';
 
 const termsByRequest = new WeakMap<RecordedRequest, ReadonlySet<string>>();
 
@@ -16,6 +17,47 @@ export function findMostSimilar<Recording extends { readonly request: RecordedRe
   const candidates = recordings.filter(({ request }) => describeReplyKind(request) === kind);
   const scores = candidates.map(({ request }) => measureOverlap(listTerms(request), listTerms(asked)));
   return candidates[scores.indexOf(Math.max(...scores))];
+}
+
+/**
+ * Returns true if `recorded` has every word of the user's instructions and first messages. `supplied` is a result of
+ * `toSupplied`.
+ */
+export function hasUserWords(recorded: RecordedRequest, supplied: unknown): boolean {
+  const { messages } = readMessages(supplied);
+  const firstAnswer = messages.findIndex(isAnswer);
+  const opening = firstAnswer < 0 ? messages : messages.slice(0, firstAnswer);
+  const isOfUser = (message: unknown): boolean => valueAt(message, ['role']) === 'user';
+  const system = { content: valueAt(supplied, ['system']) };
+  // JSON in the instructions is a schema or a rule of a role, which earlier releases did not send.
+  const instructions = [system, ...opening.filter((one) => !isOfUser(one))]
+    .flatMap(listLines)
+    .filter((line) => !line.includes('{"'));
+  // JSON in a message has the user's values, under names that Cadre may have chosen.
+  const values = opening
+    .filter(isOfUser)
+    .flatMap(listLines)
+    .flatMap((line) => listValues(parseJson(line, line)));
+  const terms = listTerms(recorded);
+  return listWords([instructions, values]).every((word) => terms.has(word));
+}
+
+function listLines(message: unknown): string[] {
+  const texts = [valueAt(message, ['content'])].flat().map((part) => valueAt(part, ['text']) ?? part);
+  return texts.flatMap((text) => (typeof text === 'string' ? text.split('\n') : []));
+}
+
+function listValues(value: unknown): unknown[] {
+  return isRecord(value) || Array.isArray(value) ? Object.values(value).flatMap(listValues) : [value];
+}
+
+/** Leaves out escape sequences, because a text may be nested in JSON. */
+function listWords(value: unknown): string[] {
+  return (
+    JSON.stringify(value)
+      .replace(/\\+[nrt]/g, ' ')
+      .match(/[\p{L}\p{N}]+/gu) ?? []
+  );
 }
 
 /** Older Claude models give a JSON answer as a call of the last tool, `json`. */
@@ -35,8 +77,7 @@ function describeReplyKind({ provider, method, path, body }: RecordedRequest): s
 function listTerms(request: RecordedRequest): ReadonlySet<string> {
   const known = termsByRequest.get(request);
   if (known !== undefined) return known;
-  const text = JSON.stringify(request.body).replaceAll('\\n', ' ');
-  const words = text.match(/[\p{L}\p{N}]+/gu) ?? [];
+  const words = listWords(request.body);
   const terms = new Set([...words, ...words.slice(1).map((word, index) => `${words[index]} ${word}`)]);
   termsByRequest.set(request, terms);
   return terms;
