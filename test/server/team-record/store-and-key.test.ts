@@ -17,6 +17,15 @@ const NO_KEY = { type: 'EncryptionKeyMissing', message: expect.stringContaining(
 
 afterEach(() => jest.restoreAllMocks());
 
+/** Leaves a chat in the first store and no record, as a worker of 0.7.0 does. */
+async function chatBeforeRecord(): Promise<void> {
+  await stage.startWorker({ ignoresRecord: true, roles: ['workflows', 'agents', 'leader'] });
+  const turn = await stage.client().thread('chat', { agent: 'clerk' }).send('Lovelace');
+  await turn.result();
+  await until(async () => (await stage.temporal.workflow.count(`WorkflowId = "${turn.id}"`)).count > 0);
+  await stage.stopWorkers();
+}
+
 describe('the store', () => {
   test('the first worker writes a paused record that no list of schedules shows', async () => {
     await stage.startWorker();
@@ -47,16 +56,14 @@ describe('the store', () => {
   });
 
   test('a first worker is refused if Temporal lists chats that its store lacks', async () => {
-    await stage.client().thread('chat', { agent: 'clerk' }).send('Lovelace');
-    await until(async () => (await stage.temporal.workflow.count(`TaskQueue = "${stage.cadre}"`)).count > 0);
+    await chatBeforeRecord();
     await expect(stage.startWorker({ artifacts: stage.store('empty') })).rejects.toMatchObject(MISMATCH);
     expect(await stage.record()).toBeUndefined();
     await expect(stage.startWorker()).resolves.toBeDefined();
   });
 
   test('a first worker accepts a store without those chats after an adoption', async () => {
-    await stage.client().thread('chat', { agent: 'clerk' }).send('Lovelace');
-    await until(async () => (await stage.temporal.workflow.count(`TaskQueue = "${stage.cadre}"`)).count > 0);
+    await chatBeforeRecord();
     const artifacts = stage.store('empty');
     await stage.client({ artifacts }).adopt({ confirm: ['store'] });
     await expect(stage.startWorker({ artifacts })).resolves.toBeDefined();
