@@ -364,5 +364,7 @@ export class CadreWorker {
 /** Adds the delegates. Throws ConfigInvalid for an unknown option of an agent or a task. */
 function withWholeTeam(given: CadreWorkerOptions): CadreWorkerOptions {
   checkTaskOptions(given.tasks ?? []);
-  return { ...given, agents: wholeTeam(resolveAgents(given.agents), given.tasks) };
+  // The options may be a loaded configuration, which also has its file.
+  const { file: _file, ...options }: CadreWorkerOptions & { readonly file?: string } = given;
+  return { ...options, agents: wholeTeam(resolveAgents(given.agents), given.tasks) };
 }
