@@ -39,9 +39,10 @@ export const noter = defineAgent({
 `;
 const CONFIG = `
 import { defineTeam } from 'cadre';
+import { researchTeam } from 'cadre/research';
 
 const { greeter, noter } = await import('./agents');
-export default defineTeam({ cadre: 'shop', agents: [greeter, noter], workflows: './workflows' });
+export default defineTeam({ cadre: 'shop', agents: [greeter, noter, ...researchTeam()], workflows: './workflows' });
 `;
 const WORKFLOWS = `export async function double(value: number): Promise<number> { return 2 * value; }`;
 const LAMBDA = `
