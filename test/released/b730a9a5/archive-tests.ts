@@ -95,9 +95,11 @@ export function defineArchiveTests(store: StoreName): void {
       expect(results.problems('half-done undo', undo)).toEqual([]);
     });
 
-    test('a killed rehearsal has its two answers', async () => {
+    test('a killed rehearsal has its finished rows', async () => {
+      // In the encrypted archives, the kill came before the second row's end was stored. 0.7.0 shows the same counts.
+      const completed = store.includes('encrypted') ? 1 : 2;
       expect(await cli.values(['show', seen.rehearsal.id])).toMatchObject([
-        { status: 'running', rows: 4, completed: 2 },
+        { status: 'running', rows: 4, completed },
       ]);
     });
 
