@@ -235,7 +235,8 @@ describe('cadre doctor', () => {
     afterEach(() => bucket.close());
 
     test('reports their location after a test write', async () => {
-      const ended = await cli.run(['doctor'], bucket.environment());
+      // The record of the worker's team names a folder.
+      const ended = await cli.run(['doctor', '--cadre', 'in-bucket'], bucket.environment());
       sane(ended);
       expect(ended.stdout).toMatch(/✓ artifacts +s3:\/\/artifacts\/cadre at http/);
       expect(ended.code).toBe(0);
