@@ -498,8 +498,8 @@ export class CadreClient {
    * after an error. Needs a worker only to stop and undo the unfinished turns and jobs of a thread. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound.
    */
   async delete(id: string, options: DeleteOptions = {}): Promise<Deletion> {
-    await this.guard?.checkDeletion();
     const { deleteById } = require('../features/deletion/client/delete') as typeof deleting;
+    await this.guard?.checkDeletion();
     return deleteById(this, id, options).catch(async (error: unknown) => {
       if (isCadreError(error) && error.type === 'TaskNotFound' && options.kind !== 'task')
         await warnOfOtherTeams(this, 'threads', true);
