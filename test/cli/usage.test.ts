@@ -31,16 +31,6 @@ describe('an invalid command exits with 2 before anything starts:', () => {
     ['a missing argument', ['show'], /missing required argument/],
     ['a limit out of range', ['list', '--limit', '0'], /from 1 to 10,000/],
     ['a concurrency out of range', ['worker', '--concurrency', '1.5'], /from 1 to 1,?000/],
-    ['an empty goal', ['run', ' '], /goal is empty/],
-    ['documents without a question', ['run', '--docs', '.'], /There is no question/],
-    ['a missing folder', ['run', 'q', '--docs', 'nowhere'], /There is no folder/],
-    ['a folder with a name that is too long', ['run', 'q', '--docs', 'x'.repeat(5000)], /✗/],
-    [
-      'a file that is not a document',
-      ['run', 'q', '--docs', 'cadre.config.js'],
-      /got the file .*cadre\.config\.js/,
-    ],
-    ['a goal over 8 KiB', ['run', 'x'.repeat(8193)], /8193 bytes; the limit is 8192/],
     ['a missing plan', ['run', 'q', '--plan', 'nowhere.json'], /Cannot read the plan nowhere/],
     ['a plan that is a folder', ['run', 'q', '--plan', '.'], /✗/],
     ['a plan that is not JSON', ['run', 'q', '--plan', 'cadre.config.js'], /is not JSON/],
@@ -68,6 +58,36 @@ describe('an invalid command exits with 2 before anything starts:', () => {
     expect(`${ended.stdout}${ended.stderr}`).toMatch(message);
     sane(ended);
     expect(ended.code).toBe(2);
+  });
+
+  describe('without a configuration,', () => {
+    let empty: TemporaryFolder;
+    let unconfigured: HostedCli;
+
+    beforeAll(async () => {
+      empty = new TemporaryFolder();
+      empty.write('script.js', '');
+      unconfigured = new HostedCli(empty, { TEMPORAL_ADDRESS: `127.0.0.1:${await pickPort([])}` });
+    });
+
+    afterAll(async () => {
+      await unconfigured.stop();
+      empty.remove();
+    });
+
+    test.each<[string, string[], RegExp]>([
+      ['an empty goal', ['run', ' '], /goal is empty/],
+      ['documents without a question', ['run', '--docs', '.'], /There is no question/],
+      ['a missing folder', ['run', 'q', '--docs', 'nowhere'], /There is no folder/],
+      ['a folder with a name that is too long', ['run', 'q', '--docs', 'x'.repeat(5000)], /✗/],
+      ['a file that is not a document', ['run', 'q', '--docs', 'script.js'], /got the file .*script\.js/],
+      ['a goal over 8 KiB', ['run', 'x'.repeat(8193)], /8193 bytes; the limit is 8192/],
+    ])('%s', async (_what, args, message) => {
+      const ended = await unconfigured.run(args);
+      expect(`${ended.stdout}${ended.stderr}`).toMatch(message);
+      sane(ended);
+      expect(ended.code).toBe(2);
+    });
   });
 });
 

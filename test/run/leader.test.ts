@@ -56,7 +56,14 @@ describe('a task from defineTask', () => {
   }
 
   const worker = (options: Partial<Parameters<typeof CadreWorker.create>[0]>) =>
-    CadreWorker.create({ connection: cadre.connection, agents, tasks, artifacts, sweep: false, ...options });
+    CadreWorker.create({
+      connection: cadre.connection,
+      agents,
+      tasks,
+      artifacts: cadre.client.artifacts,
+      sweep: false,
+      ...options,
+    });
 
   beforeAll(async () => {
     cadre = await startServerCadre(agents, { tasks, roles: ['agents'], lease: 1500 });
