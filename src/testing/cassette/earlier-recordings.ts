@@ -1,6 +1,6 @@
 /**
  * Finds the reply among recordings of 0.7.0 and earlier. They do not show which texts were Cadre's own, so the most
- * similar request counts, if it has the user's words.
+ * similar request counts, if the cassette has the user's words.
  */
 import { isRecord, parseJson, valueAt } from '../../core/values/json';
 import type { RecordedRequest } from './exchange';
@@ -20,10 +20,10 @@ export function findMostSimilar<Recording extends { readonly request: RecordedRe
 }
 
 /**
- * Returns true if `recorded` has every word of the user's instructions and first messages. `supplied` is a result of
- * `toSupplied`.
+ * Returns true if every word of the user's instructions and first messages is in one of the `recorded` requests. An earlier
+ * release may have shown a value to fewer agents. `supplied` is a result of `toSupplied`.
  */
-export function hasUserWords(recorded: RecordedRequest, supplied: unknown): boolean {
+export function hasUserWords(recorded: readonly RecordedRequest[], supplied: unknown): boolean {
   const { messages } = readMessages(supplied);
   const firstAnswer = messages.findIndex(isAnswer);
   const opening = firstAnswer < 0 ? messages : messages.slice(0, firstAnswer);
@@ -38,8 +38,8 @@ export function hasUserWords(recorded: RecordedRequest, supplied: unknown): bool
     .filter(isOfUser)
     .flatMap(listLines)
     .flatMap((line) => listValues(parseJson(line, line)));
-  const terms = listTerms(recorded);
-  return listWords([instructions, values]).every((word) => terms.has(word));
+  const terms = recorded.map(listTerms);
+  return listWords([instructions, values]).every((word) => terms.some((some) => some.has(word)));
 }
 
 function listLines(message: unknown): string[] {
