@@ -109,7 +109,11 @@ test('starting or cancelling a task without a worker reports that the task waits
   const none = ['--cadre', 'empty'];
   const warning =
     '! No worker runs for the cadre empty: the request waits until one starts.\n  → npx --no-install cadre worker\n  Teams with workers: "cadre".\n';
-  const started = await cli.run(['run', 'a goal', '--detach', '--id', 'early', ...none]);
+  const plan = cli.folder.write(
+    'pay.json',
+    JSON.stringify({ steps: [{ id: 'pay', agent: 'pay', instruction: '' }] }),
+  );
+  const started = await cli.run(['run', 'a goal', '--plan', plan, '--detach', '--id', 'early', ...none]);
   sane(started);
   expect([started.code, started.stdout]).toEqual([0, expect.stringContaining(warning)]);
   const cancelled = await cli.run(['cancel', 'early', ...none]);
