@@ -6,6 +6,9 @@ import { isRecord, parseJson, valueAt } from '../../core/values/json';
 import type { RecordedRequest } from './exchange';
 import { isAnswer, readMessages } from './supplied';
 
+/** A mark around untrusted text. Earlier releases marked fewer texts. */
+const MARK = /<\/?untrusted id=[^>]*>/g;
+
 const termsByRequest = new WeakMap<RecordedRequest, ReadonlySet<string>>();
 
 /** Returns the first of the recordings that share the largest fraction of words with `asked`, and whose reply fits it. */
@@ -44,7 +47,7 @@ export function hasUserWords(recorded: readonly RecordedRequest[], supplied: unk
 
 function listLines(message: unknown): string[] {
   const texts = [valueAt(message, ['content'])].flat().map((part) => valueAt(part, ['text']) ?? part);
-  return texts.flatMap((text) => (typeof text === 'string' ? text.split('\n') : []));
+  return texts.flatMap((text) => (typeof text === 'string' ? text.replace(MARK, ' ').split('\n') : []));
 }
 
 function listValues(value: unknown): unknown[] {
