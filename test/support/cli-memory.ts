@@ -17,6 +17,7 @@ const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) 
 const make = (name, act, more = {}) =>
   defineAgent({ name, description: 'the agent ' + name, input: anything, output: anything, act, ...more });
 module.exports = defineTeam({
+  leadership: 'elected',
   agents: [
     make('scout', ({ facts }, context) => {
       for (const fact of facts) context.knowledge.set('facts').add(fact);

@@ -347,7 +347,7 @@ describe('a request to resign', () => {
     await leads(makeClient(cadre), 'holder');
     const client = new CadreClient(
       failingUpdates(temporal, new WorkflowUpdateRPCTimeoutOrCancelledError('Call cancelled')),
-      { cadre },
+      { cadre, ignoresRecord: true },
     );
     await expect(client.leader.resign()).rejects.toMatchObject({
       type: 'NoLeader',
@@ -363,7 +363,7 @@ describe('a request to resign', () => {
     const reason = new Error('7 PERMISSION_DENIED: not you');
     const refused = new CadreClient(
       failingUpdates(temporal, Object.assign(reason, { details: '', metadata: {} })),
-      { cadre },
+      { cadre, ignoresRecord: true },
     );
     await expect(refused.leader.resign()).rejects.toBe(reason);
   });

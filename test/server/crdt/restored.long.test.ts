@@ -19,6 +19,8 @@ afterAll(async () => {
 async function running<Result>(work: (cadre: AgentReplicas) => Promise<Result>): Promise<Result> {
   const databaseFile = join(data, 'temporal.db');
   cadre = await AgentReplicas.start({ agents: [{ name: 'ada' }, { name: 'ben' }], databaseFile });
+  // Only Temporal's database is kept, so each start has a new store.
+  await cadre.client.adopt({ confirm: ['store'] });
   await cadre.worker(['workflows', 'agents']);
   const result = await work(cadre);
   await cadre.close();

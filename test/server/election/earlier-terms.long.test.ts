@@ -101,7 +101,7 @@ test("a task that has seen a much higher term than the leader's raises the term,
   const before = await CadreWorker.create({ ...options, term: far });
   const { task, term } = await before.runUntil(() => planned(client, client.cadre));
   expect(term).toBe(far);
-  const workers = await CadreWorker.create(options);
+  const workers = await CadreWorker.create({ ...options, leadership: 'elected' });
   await workers.runUntil(async () => {
     const { term: low } = await leads(client);
     expect(low).toBeLessThan(far);

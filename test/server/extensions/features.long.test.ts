@@ -103,7 +103,8 @@ test('a compensation waits for a worker with the key', async () => {
   await until(async () => (await task.question('two').catch(() => undefined)) !== undefined);
   await stop();
   undone.length = 0;
-  const stopWithout = await stage.worker({ roles: ['agents'] });
+  // This is like a worker that started before the team was encrypted.
+  const stopWithout = await stage.worker({ roles: ['agents'], ignoresRecord: true });
   await task.cancel();
   await until(async () => (await count(task, 'compensationScheduled')) >= 3);
   await stopWithout();
