@@ -264,6 +264,7 @@ const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) 
 const make = (name, act, policy = {}, pool = undefined) =>
   defineAgent({ name, description: 'the agent ' + name, input: anything, output: anything, act, policy, ...(pool ? { pool } : {}) });
 module.exports = defineTeam({
+  leadership: 'elected',
   agents: [
     make('echo', (input) => input, { breaker: { key: 'model' } }),
     make('gate', async (_input, { signal }) => {
