@@ -1,6 +1,7 @@
 /** A task's side of `defineTask({ queue })`: its state, and its messages to and from the queue's workflow. */
 import { isRecord } from '../values/json';
 import { opaqueName } from '../naming/opaque-names';
+import { boundaryOf } from './tenant-boundary';
 
 /** The place of a task in its queue, from the last notice that it received. */
 export interface QueueState {
@@ -62,7 +63,7 @@ export const QUEUE_MAXIMUM_TASKS = 2000;
 
 /** Returns the workflow id of the queue for a hashed key. Each tenant has its own queues. */
 export function queueId(cadre: string, key: string, tenant: string | undefined): string {
-  return `${cadre}.queue.${opaqueName(`${key}${tenant ?? ''}`)}`;
+  return `${cadre}.queue.${opaqueName(`${key}${boundaryOf({ tenant })}`)}`;
 }
 
 /** Returns the events of a notice. The workflow and the log share this function. */
