@@ -1,0 +1,95 @@
+/**
+ * Decides what became of a recorded tool call. No other code interprets the fields of a record for that purpose, so
+ * warnings, notes for models, replacements, forks and undo agree on whether a write may have happened.
+ */
+import { assertNever, isRecord, valueAt } from '../../core/values/json';
+
+export type CallOutcome =
+  /**
+   * The tool has not run in its agent's step. `step`: it runs as a separate step, which has the outcome. `reused`: the
+   * record has the output of a replaced agent's call. `limit`: its step would exceed a limit of the task.
+   * `approval`: it waits for a person.
+   */
+  | { readonly kind: 'notRun'; readonly reason: 'step' | 'reused' | 'limit' | 'approval' }
+  /**
+   * `message` is for the model. `by`: `person` includes an approval that expired, and a chat's page. `rule` is the
+   * agent's `toolApproval`. `history` is a refusal that came with imported messages, and has no decision.
+   */
+  | { readonly kind: 'refused'; readonly by: 'person' | 'rule' | 'history'; readonly message: string }
+  /** `output` is undefined for a call that code has recorded with `calls.run`, whose result may be any value. */
+  | { readonly kind: 'completed'; readonly output: unknown }
+  /** `message` is undefined if the error ended the attempt, because the call then has no record. */
+  | { readonly kind: 'threw'; readonly message: string | undefined }
+  /** The tool has begun, and has no result. `isAsking`: it has stopped at a question, and starts again after the answer. */
+  | { readonly kind: 'interrupted'; readonly isAsking: boolean };
+
+/** The reason why the last try of a call ended without a record, if its worker has noted one. */
+export type CallStop = 'approval' | 'question' | 'error';
+
+const RULE_REFUSAL = 'A rule of the agent refused this call of the tool ';
+
+/**
+ * Classifies a call by its record. A tool with `compensate` is `notRun` until the result of its step is merged into
+ * the record. `stop` counts only if there is no record.
+ */
+export function classifyCall(
+  record: { readonly result?: unknown } | undefined,
+  stop?: CallStop,
+): CallOutcome {
+  if (record === undefined) return classifyStop(stop);
+  const { result } = record;
+  if (!isRecord(result)) return { kind: 'completed', output: undefined };
+  const { output, error, refusal, limit, reused, step } = result;
+  if (typeof limit === 'string') return { kind: 'notRun', reason: 'limit' };
+  if (reused === true) return { kind: 'notRun', reason: 'reused' };
+  if (typeof refusal === 'string')
+    return { kind: 'refused', by: findRefuser(result, refusal) ?? 'history', message: refusal };
+  if (error !== undefined) {
+    const message = typeof error === 'string' ? error : JSON.stringify(error);
+    // A person's refusal of a write after another agent's untrusted text is recorded as an error.
+    const by = findRefuser(result, message);
+    return by === undefined ? { kind: 'threw', message } : { kind: 'refused', by, message };
+  }
+  if (step === true && output === undefined) return { kind: 'notRun', reason: 'step' };
+  return { kind: 'completed', output };
+}
+
+/** Returns true unless the outcome rules out that the tool has changed something. */
+export function mayHaveEffect(outcome: CallOutcome): boolean {
+  switch (outcome.kind) {
+    case 'notRun':
+    case 'refused':
+      return false;
+    case 'completed':
+    case 'threw':
+      return true;
+    case 'interrupted':
+      // A tool starts again after its question, so it must write after the question or through `once`.
+      return !outcome.isAsking;
+    default:
+      return assertNever(outcome);
+  }
+}
+
+/** Returns the reason that the agent's `toolApproval` gave, or undefined if `message` is not its refusal of `tool`. */
+export function parseRuleRefusal(message: string, tool: string): string | undefined {
+  const start = `${RULE_REFUSAL}${tool}: `;
+  return `${message}: `.startsWith(start) ? message.slice(start.length) : undefined;
+}
+
+function classifyStop(stop: CallStop | undefined): CallOutcome {
+  if (stop === 'approval') return { kind: 'notRun', reason: 'approval' };
+  if (stop === 'error') return { kind: 'threw', message: undefined };
+  return { kind: 'interrupted', isAsking: stop === 'question' };
+}
+
+/** Returns undefined unless the record has a decision that refuses the call with `message`. */
+function findRefuser(
+  { decisions }: Readonly<Record<string, unknown>>,
+  message: string,
+): 'person' | 'rule' | undefined {
+  const isRefusal = (decision: unknown): boolean =>
+    valueAt(decision, ['type']) === 'toolRefused' && valueAt(decision, ['rationale']) === message;
+  if (!Array.isArray(decisions) || !decisions.some(isRefusal)) return undefined;
+  return message.startsWith(RULE_REFUSAL) ? 'rule' : 'person';
+}
