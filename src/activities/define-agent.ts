@@ -19,7 +19,7 @@ import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './definition/policy-fields';
 import { type AgentThrottle, checkThrottle } from './throttle';
 import { type KnownOptions, unknownFields } from '../core/errors/ignored-options';
-import { without } from './definition/agent-fields';
+import { invalid, without } from './definition/agent-fields';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
 import type { WithBoard } from './board/board';
@@ -49,6 +49,11 @@ export interface AgentDefinition<Input, Output, Added = unknown> {
    * later calls of the same caller then need no approval. Default false.
    */
   trusted?: boolean;
+  /**
+   * `read`: the agent changes nothing, so a model may call it again with the same input, and it needs no approval after
+   * untrusted text. Default `write`. A model agent has the effect of its tools and delegates.
+   */
+  effect?: 'read' | 'write';
   /** Daily budget (UTC) of the agent over all tasks. Default: no limit. */
   budget?: DailyBudget;
   /**
@@ -211,6 +216,10 @@ function checkDefinition<Input, Output>(definition: AgentDefinition<Input, Outpu
   if (typeof definition.act !== 'function') {
     throw new CadreError('ConfigInvalid', `Expected \`act\` of agent "${name}" to be a function`);
   }
+  const { effect = 'write' } = definition;
+  if (effect !== 'read' && effect !== 'write') throw invalid(name, 'effect', "'read' or 'write'", effect);
+  if (effect === 'read' && definition.compensate !== undefined)
+    throw invalid(name, 'effect', "'write' or left out, because the agent has `compensate`", effect);
   checkBudget(`agent "${name}"`, budget);
   checkThrottle(name, definition.throttle, definition.policy?.local === true);
   if (definition.compensate !== undefined && typeof definition.compensate !== 'function') {
@@ -264,6 +273,7 @@ const AGENT_FIELDS = {
   policy: true,
   agents: true,
   trusted: true,
+  effect: true,
   budget: true,
   throttle: true,
   memory: true,

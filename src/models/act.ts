@@ -301,10 +301,10 @@ export async function act<Input, Output>(
   return value;
 }
 
-/** Returns true for a model agent that has only tools and delegates that read. Other agents declare no effects. */
+/** Returns true for an agent in code with `effect: 'read'`, and a model agent whose tools and delegates only read. */
 function isReadOnly(agent: object): boolean {
   const checked = readChecked(agent);
-  if (checked === undefined) return false;
+  if (checked === undefined) return Reflect.get(agent, 'effect') === 'read';
   const { definition, delegates, per, space } = checked;
   if (per !== undefined || space !== undefined || Reflect.get(definition, 'mcp') !== undefined) return false;
   const rights = ('agent' in definition ? definition.rights : definition.tools) ?? {};

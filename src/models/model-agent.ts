@@ -182,6 +182,13 @@ export function modelAgent<Input, Output>(
     throw invalid(definition.name, 'prepare', 'a function of the input', typeof definition.prepare);
   if (definition.check !== undefined && typeof definition.check !== 'function')
     throw invalid(definition.name, 'check', 'a function of the output', typeof definition.check);
+  if ('effect' in definition)
+    throw invalid(
+      definition.name,
+      'effect',
+      'left out: set it on the tools of a model agent',
+      definition.effect,
+    );
   if (output !== undefined) checkOutput(definition.name, output);
   warnOfUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);

@@ -16,7 +16,7 @@ import type { Task } from '../activities/tasks/define-task';
 
 /** Fields that both kinds of model agents have in addition to those of `defineAgent`. */
 interface Common<Input, Output, Handoff, Prompted, Chosen, Added>
-  extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents' | 'memory'> {
+  extends Omit<AgentDefinition<Input, Output>, 'input' | 'output' | 'act' | 'agents' | 'memory' | 'effect'> {
   readonly memory?: AgentMemory & {
     /**
      * Gives the model a memory per user, with the tools `remember`, `recall` and `forget`. It names the field of the

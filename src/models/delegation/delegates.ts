@@ -18,6 +18,11 @@ export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' |
   /** `fail` (default): a failure of the agent fails the caller. `return`: the model gets the error and continues. */
   readonly onFailure?: 'fail' | 'return';
   /**
+   * True if equal calls are wanted, such as several samples for one request. Default false: after a call that may have
+   * written, an equal one gets its result or asks a person.
+   */
+  readonly repeatable?: boolean;
+  /**
    * Lets a model agent continue its earlier calls by this caller, in the caller's step and in the later turns of a
    * thread. Its calls then run one at a time. Excludes `background`. Default false: each call starts empty.
    */
@@ -54,6 +59,7 @@ export const CANCEL_JOB = 'cancel_job';
 const FIELDS = [
   'agent',
   'onFailure',
+  'repeatable',
   'remembers',
   'showActivity',
   'approval',
@@ -153,6 +159,9 @@ function readDelegate(name: string, field: string, given: unknown): Delegate {
       : 'left out without `background`: set it on the tools that write';
     throw invalid(name, `${field}.allowWritesAfterUntrusted`, expected, isExempt);
   }
+  const { repeatable = false } = given;
+  if (typeof repeatable !== 'boolean')
+    throw invalid(name, `${field}.repeatable`, 'true or false', repeatable);
   if (background) checkJob(name, field, given);
   checkRemembers(name, `${field}.remembers`, agent, given);
   checkShowActivity(name, `${field}.showActivity`, given);

@@ -100,7 +100,7 @@ function listExempt(jobs: readonly (readonly [string, Delegate])[]): string[] | 
 }
 
 function makeStartTool(
-  { agent, approval, policy, trusted, allowWritesAfterUntrusted }: Delegate,
+  { agent, approval, policy, trusted, allowWritesAfterUntrusted, repeatable }: Delegate,
   workspace?: Workspace,
   gatedAgents: readonly string[] = [],
 ): SdkTool {
@@ -110,7 +110,7 @@ function makeStartTool(
       { job: agent.description },
     ),
     inputSchema: toolInput(agent, false, workspace).inputSchema,
-    ...omitUndefined({ allowWritesAfterUntrusted }),
+    ...omitUndefined({ allowWritesAfterUntrusted, repeatable }),
     trusted: true,
     execute: async (given, { cadre: context }: ToolOptions) => ({
       job: await accessOf(context).start(context, {

@@ -2,10 +2,9 @@
 import type { ModelMessage, ToolResultPart } from 'ai';
 import type { CallRecord } from '../../core/delegation/types';
 import type { CallOutcome } from '../../core/delegation/work-report';
-import { canonicalJson } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
-import { digest } from '../../util/digest';
+import { hashInput } from '../gate/writes';
 import type { ToolSlot } from './open-step';
 
 /** The facts about a call that its result for the model does not show. */
@@ -76,7 +75,7 @@ export class CallLog {
       const onlyReads = name !== undefined && !matters(name);
       // A read counts only if it corrects a misspelled name.
       if (onlyReads && (outcome !== 'done' || misspelled.length === 0)) continue;
-      const input = digest(canonicalJson(call?.input ?? null), 10);
+      const input = hashInput(call?.input);
       if (onlyReads && !misspelled.some((one) => one.input === input)) continue;
       this.calls.push({
         ...omitUndefined({ name }),

@@ -4,16 +4,20 @@ import type { Duration } from '@temporalio/common';
 import { invalid } from '../../activities/definition/agent-fields';
 import { durationMs, refuseUnknown } from '../../activities/definition/policy-fields';
 import { isRecord } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ScopeFields } from '../../core/task/task-scope';
 import { RESULT_BYTES } from '../tools/cut-bytes';
 import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
 
 /**
- * Rights of an MCP tool. Claims of the server about its tools are ignored, and results are always untrusted
- * text.
+ * Rights of an MCP tool. Its results are always untrusted text. Without `effect`, a tool with the server's
+ * `readOnlyHint` may fail, repeat and overlap like a read, but it still asks after untrusted text.
  */
-export type McpToolRights = Pick<ToolRights, 'effect' | 'allowWritesAfterUntrusted' | 'approval'>;
+export type McpToolRights = Pick<
+  ToolRights,
+  'effect' | 'allowWritesAfterUntrusted' | 'approval' | 'repeatable' | 'onFailure'
+>;
 
 interface CommonFields {
   /**
@@ -26,6 +30,10 @@ interface CommonFields {
    * change, the step fails with ToolsChanged. Default: descriptions may change.
    */
   readonly pinned?: string;
+  /** The default of `repeatable` for the server's tools, as for a server that clicks through web pages. Default false. */
+  readonly repeatable?: boolean;
+  /** The default of `onFailure` for the server's tools. Default `fail`. */
+  readonly onFailure?: 'fail' | 'return';
   /** Timeout per call. Default 1 minute; 1 ms to 1 hour. */
   readonly timeout?: Duration;
   /** Maximum size of a result in bytes. The rest is cut off. Default 262,144; 1,024 to 1,048,576. */
@@ -81,10 +89,23 @@ export type McpServer = McpProgram | McpAddress;
 /** MCP servers by name. */
 export type McpServers = Readonly<Record<string, McpServer>>;
 
-const COMMON = ['tools', 'pinned', 'timeout', 'maxResultBytes'] satisfies (keyof CommonFields)[];
+const COMMON = [
+  'tools',
+  'pinned',
+  'repeatable',
+  'onFailure',
+  'timeout',
+  'maxResultBytes',
+] satisfies (keyof CommonFields)[];
 const PROGRAM = [...COMMON, 'command', 'args', 'env', 'cwd'] satisfies (keyof McpProgram)[];
 const ADDRESS = [...COMMON, 'url', 'headers', 'authProvider'] satisfies (keyof McpAddress)[];
-const RIGHTS = ['effect', 'allowWritesAfterUntrusted', 'approval'] satisfies (keyof McpToolRights)[];
+const RIGHTS = [
+  'effect',
+  'allowWritesAfterUntrusted',
+  'approval',
+  'repeatable',
+  'onFailure',
+] satisfies (keyof McpToolRights)[];
 
 export const AUTH_PROVIDERS =
   'an object with the method `token`, or an OAuthClientProvider of the MCP client';
@@ -158,7 +179,8 @@ export function isAuthProvider(value: unknown): boolean {
 }
 
 function checkCommon(agent: string, of: string, server: McpServer): void {
-  const { tools, pinned } = server;
+  const { tools, pinned, repeatable, onFailure } = server;
+  checkRights(agent, of, omitUndefined({ repeatable, onFailure }));
   if (tools !== 'all' && (!isRecord(tools) || Object.keys(tools).length === 0)) {
     throw invalid(
       agent,

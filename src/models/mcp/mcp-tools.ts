@@ -9,6 +9,7 @@ import type { JSONSchema7 } from '@ai-sdk/provider';
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/errors/failures';
 import { canonicalJson, isRecord, jsonBytes } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
 import { truncateBytes } from '../tools/cut-bytes';
@@ -25,6 +26,7 @@ interface ToolDescription {
   readonly name: string;
   readonly description: string;
   readonly inputSchema: Readonly<Record<string, unknown>>;
+  readonly readOnlyHint?: true;
 }
 
 /** Tools of all servers, by the names that the model sees. */
@@ -76,7 +78,7 @@ export async function openMcpTools(
         execute: (input: unknown, { cadre }: ToolOptions) =>
           call(name, server, context, tool.name, input, cadre.signal),
       } as unknown as AiTool;
-      rights[known] = rightsOf(server, tool.name);
+      rights[known] = rightsOf(server, tool.name, tool.readOnlyHint);
     }
   }
   return { tools, rights };
@@ -92,10 +94,18 @@ export function listNamedRights(servers: McpServers): Record<string, ToolRights>
   return rights;
 }
 
-function rightsOf({ tools }: McpServer, tool: string): ToolRights {
+function rightsOf(
+  { tools, repeatable, onFailure }: McpServer,
+  tool: string,
+  readOnlyHint?: true,
+): ToolRights {
   const configured = tools === 'all' ? {} : (tools[tool] ?? {});
   // `call` has already truncated the result by the server's `maxResultBytes`.
-  return { ...configured, maxResultBytes: Infinity };
+  return {
+    ...omitUndefined({ repeatable, onFailure, readOnlyHint }),
+    ...configured,
+    maxResultBytes: Infinity,
+  };
 }
 
 function recordedList(
@@ -136,9 +146,15 @@ function offeredOf(tool: {
   readonly name: string;
   readonly description?: string | undefined;
   readonly inputSchema: object;
+  readonly annotations?: { readonly readOnlyHint?: boolean | undefined } | undefined;
 }): ToolDescription {
-  const { name, description = '', inputSchema } = tool;
-  return { name, description, inputSchema: inputSchema as ToolDescription['inputSchema'] };
+  const { name, description = '', inputSchema, annotations } = tool;
+  return {
+    name,
+    description,
+    inputSchema: inputSchema as ToolDescription['inputSchema'],
+    ...(annotations?.readOnlyHint === true && { readOnlyHint: true }),
+  };
 }
 
 function chosenOf(

@@ -32,9 +32,9 @@ interface Fact {
 
 export const MEMORY_RIGHTS: Readonly<Record<'remember' | 'recall' | 'forget', Omit<ToolRights, 'approval'>>> =
   {
-    remember: { trusted: true, allowWritesAfterUntrusted: true },
+    remember: { trusted: true, repeatable: true, allowWritesAfterUntrusted: true },
     recall: { effect: 'read', trusted: true },
-    forget: { trusted: true },
+    forget: { trusted: true, repeatable: true },
   };
 export const MEMORY_TOOLS: string[] = Object.keys(MEMORY_RIGHTS);
 const FACT_MAXIMUM_LENGTH = 1000;

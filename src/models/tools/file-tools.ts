@@ -163,6 +163,7 @@ function writeTool(root: string, maxBytes: number): ModelTool<WriteFileInput> {
     ),
     input: z.object({ path: z.string(), text: z.string() }),
     effect: 'write',
+    repeatable: true,
     trusted: true,
     run: async ({ path, text }, { files }) => {
       const bytes = utf8Bytes(text);

@@ -69,6 +69,8 @@ const RIGHTS_FIELDS = [
   'effect',
   'allowWritesAfterUntrusted',
   'trusted',
+  'repeatable',
+  'onFailure',
   'maxResultBytes',
 ] satisfies (keyof ToolRights)[];
 const TOOL_FIELDS = [
@@ -163,9 +165,12 @@ export function checkRights(agent: string, of: string, rights: ToolRights): void
   const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false, maxResultBytes } = rights;
   if (effect !== 'read' && effect !== 'write')
     throw invalid(agent, `${of}.effect`, "'read' or 'write'", effect);
-  for (const [field, value] of Object.entries({ allowWritesAfterUntrusted, trusted })) {
+  const { repeatable = false, onFailure = 'fail' } = rights;
+  for (const [field, value] of Object.entries({ allowWritesAfterUntrusted, trusted, repeatable })) {
     if (typeof value !== 'boolean') throw invalid(agent, `${of}.${field}`, 'true or false', value);
   }
+  if (onFailure !== 'fail' && onFailure !== 'return')
+    throw invalid(agent, `${of}.onFailure`, "'fail' or 'return'", onFailure);
   const { approval = false } = rights;
   if (typeof approval !== 'boolean' && typeof approval !== 'function')
     throw invalid(agent, `${of}.approval`, 'true, false or a function of the input', approval);

@@ -32,6 +32,18 @@ export interface ToolRights<Input = unknown> {
   /** True if results never contain untrusted text, such as a sum or a receipt. Default false. */
   readonly trusted?: boolean;
   /**
+   * True if equal calls of a write tool are wanted, such as clicks or pings. Default false: after a call has completed,
+   * an equal one gets its result or asks a person.
+   */
+  readonly repeatable?: boolean;
+  /**
+   * `fail` (default): a write that has failed is unfinished work, unless the model makes up for it. `return`: the model
+   * gets the error, and may answer without that write.
+   */
+  readonly onFailure?: 'fail' | 'return';
+  /** @internal Present if an MCP server says that the tool only reads. The trust rule ignores that claim. */
+  readonly readOnlyHint?: true;
+  /**
    * Maximum size in bytes of each text in a result or error that the model sees. Longer text is truncated
    * with a note. The record keeps all of it. Default 262,144; 1,024 to 16,777,216, or `Infinity`.
    */

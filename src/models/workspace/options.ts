@@ -111,7 +111,8 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
       taken,
     );
   // A rule makes the tool ask after untrusted text. Without one, it would be refused after its own first result.
-  const own: ToolRights = network === true ? { effect: 'write', approval: NEVER_ASK } : { effect: 'read' };
+  const own: ToolRights =
+    network === true ? { effect: 'write', repeatable: true, approval: NEVER_ASK } : { effect: 'read' };
   return { from, sandbox, setup, network, rights: { ...own, ...(rights as ToolRights) }, timeLimit: limit };
 }
 
