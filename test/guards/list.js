@@ -1455,9 +1455,9 @@ const EFFECTS = [
   },
   {
     title: 'a replacement asks before it repeats a write tool',
-    file: 'src/models/tools/plan-call.ts',
-    text: ' || findReplacedCaller(tools, call) !== undefined;',
-    replacement: ';',
+    file: 'src/models/gate/restart-rules.ts',
+    text: "replaced && { kind: 'ask', reason: 'replacement', terms: MAY_REPEAT }",
+    replacement: '(void replaced, undefined)',
     test: { file: 'test/run/replacement.test.ts', title: 'asks a person before any other call' },
   },
   {
@@ -1613,9 +1613,9 @@ const EFFECTS = [
   },
   {
     title: 'no handoff starts before min is met',
-    file: 'src/models/delegation/delegation.ts',
-    text: 'this.refuseEarlyHandoff(tool, place);',
-    replacement: '',
+    file: 'src/models/gate/calls-rule.ts',
+    text: "if (missing === '' || hasBegun) return undefined;",
+    replacement: 'if (kind) return undefined;',
     test: { file: 'test/models/rules/call-rules.test.ts', title: 'does not start before min is met' },
   },
   {

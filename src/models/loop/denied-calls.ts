@@ -5,7 +5,7 @@
 import { valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Decide } from '../tools/sdk-approvals';
-import { parseRefusalByRule } from '../tools/tool-approval';
+import { parseRuleRefusal } from '../../storage/calls/classify-call';
 import type { Answer } from './conversation-options';
 import type { ToolSlot } from './open-step';
 
@@ -61,5 +61,5 @@ export function showDenials(content: Part[]): void {
 }
 
 function readReason(message: unknown, tool: string): string | undefined {
-  return typeof message === 'string' ? parseRefusalByRule(message, tool) : undefined;
+  return typeof message === 'string' ? parseRuleRefusal(message, tool) : undefined;
 }

@@ -13,6 +13,7 @@ import { CadreError } from '../../core/errors/failures';
 import { countOf } from '../../core/text/count-of';
 import { oneLine } from '../../core/text/one-line';
 import type { LoopState } from '../../storage/transcript/entries';
+import type { CallRoom } from '../gate/types';
 import type { ToolSlot } from '../loop/open-step';
 import { type CallRules, formatRange } from './call-rules';
 import { wording } from '../../util/wording';
@@ -113,24 +114,29 @@ export class CallCounter {
     this.answer = openAnswer(names, begun);
   }
 
-  /**
-   * Gives a call its place under `max`, or returns the refusal for the model. `key`: that of the remaining call whose
-   * result it would get.
-   */
-  admit(name: string, slot: ToolSlot | undefined, key: string | undefined): string | undefined {
+  /** Returns what the gate needs to know. `key`: that of the remaining call whose result this one would get. */
+  findRoom(name: string, slot: ToolSlot | undefined, key: string | undefined, isHandoff: boolean): CallRoom {
     const { admitted, reused, names } = this.answer;
-    const same = this.listRemaining().find((one) => key !== undefined && one.key === key);
-    if (same !== undefined) reused.push(same);
-    const { max = Infinity } = this.rules.get(name) ?? {};
+    const { min = 0, max = Infinity } = this.rules.get(name) ?? {};
     const taken = this.tallyOf(name).started + this.countAdmitted(name) - countNamed(reused, name);
-    const hasBegun = slot !== undefined && admitted.has(slot);
-    if (hasBegun || same !== undefined || taken < max) {
-      admitted.set(slot ?? {}, name);
-      return undefined;
-    }
-    const refusal = `The call of ${name} did not run, because its limit of ${countOf(max, 'call')} is reached.`;
-    const missing = this.describeMissing(names);
-    return missing === '' ? refusal : `${refusal} Still missing: ${missing}.`;
+    const isCounted = (slot !== undefined && admitted.has(slot)) || this.findRemaining(key) !== undefined;
+    return {
+      min,
+      max,
+      fits: isCounted || taken < max,
+      missing: this.describeMissing(isHandoff ? [] : names),
+    };
+  }
+
+  /** Counts a call that has passed the gate towards its `max`. */
+  admit(name: string, slot: ToolSlot | undefined, key: string | undefined): void {
+    const same = this.findRemaining(key);
+    if (same !== undefined) this.answer.reused.push(same);
+    this.answer.admitted.set(slot ?? {}, name);
+  }
+
+  private findRemaining(key: string | undefined): RemainingCall | undefined {
+    return key === undefined ? undefined : this.listRemaining().find((one) => one.key === key);
   }
 
   /** Notes the end of an admitted call. Sets {@link failure} if its `min` is now out of reach. */

@@ -1,15 +1,16 @@
-/** Decides how a tool call runs. A call that an earlier attempt has begun keeps its names and its input, and asks as it did then. */
+/** Names a tool call, and passes it through the gate. A call that an earlier attempt has begun keeps its names and its input. */
 import { canonicalJson } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { StoredFolder } from '../../core/values/stored-folder';
-import type { BegunTool, ToolNames } from '../../storage/transcript/entries';
+import type { BegunTool } from '../../storage/transcript/entries';
+import { passGate, refuseCall } from '../gate/pass-gate';
+import type { Terms } from '../gate/types';
 import type { ToolSlot } from '../loop/open-step';
+import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes, splitName } from './tool-names';
 import type { ToolRun } from './tool-run';
 import type { Ran, ToolCall, ToolRights } from './tool-types';
-import { isRestrictedWrite } from './trust';
-import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 
 export interface PlannedCall {
   readonly call: ToolCall;
@@ -17,42 +18,51 @@ export interface PlannedCall {
   readonly request: ToolApprovalRequest;
   /** The input as the model sent it. */
   readonly sent: unknown;
-  /** The place in the transcript, if the conversation has one. */
+  /** The call's entry in the transcript, if the conversation has one. */
   readonly slot: ToolSlot | undefined;
   /** Position among all tool calls of the conversation, from 1. */
   readonly position: number;
-  /** The facts that are stored when the call begins. */
+  /** The names and terms that are stored when the call begins. */
   readonly use: BegunTool;
   /** A person must approve the call if one of them applies. */
   readonly rules: readonly ToolApproval[];
-  /** The record of the same call by a replaced agent. The tool then does not run. */
+  /** The record with an earlier result. The tool then does not run. */
   readonly reused: Ran | undefined;
   readonly isAfterUntrusted: boolean;
   /** The version of the workspace before the call. */
   readonly workspace: StoredFolder | undefined;
 }
 
-/** `refusedAfter`: the origin of the untrusted text after which the tool must not run. Throws if the call exceeds its `max`. */
-export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readonly refusedAfter: string } {
-  const { toolCallId, name } = call;
-  const { trust } = tools;
-  const position = trust.countCall();
+/** Throws the error for the model if the gate refuses the call. */
+export function planCall(tools: ToolRun, call: ToolCall): PlannedCall {
+  const { toolCallId, name, rights } = call;
+  const position = tools.trust.countCall();
   const slot = tools.takeSlot(toolCallId, name);
   const begun = slot?.begun;
   const input =
     begun === undefined ? call.input : keepTypes('input' in begun ? begun.input : slot?.sent, call.input);
-  const { rules, terms, isRestricted } = planApproval(call, input, slot, tools);
-  const { known } = trust.state;
-  const canAsk = terms.hasApproval === true || terms.cause !== undefined;
-  if (isRestricted && !canAsk && known !== undefined && !slot?.hasBegun) return { refusedAfter: known };
+  const own = listOwnRules(rights, call.approval);
+  const equalBefore = begun ? splitName(begun.id)[1] - 1 : tools.namer.countEqual(name, input);
+  const replacedResult = findReplacedResult(tools, call, input, equalBefore);
+  const replaced = findReplacedCaller(tools, call) && { hasResult: replacedResult !== undefined };
+  const verdict = passGate(tools, {
+    kind: 'tool',
+    name,
+    rights,
+    slot,
+    approval: classifyRules(own),
+    hasBegun: slot?.hasBegun === true,
+    stored: begun,
+    wasUsedBeforeFork: tools.usedBeforeFork.includes(name),
+    replaced: replaced || undefined,
+    reusedKey: replaced && !replaced.hasResult ? undefined : makeToolKey(name, input, equalBefore),
+  });
+  if (verdict.kind === 'refuse') throw refuseCall(tools, name, verdict);
 
   const sent = tools.sentInputs.get(toolCallId) ?? input;
   const { id, asker, first } = begun ?? tools.namer.next(tools.agent, name, input, sent, position);
-  const [, number] = splitName(id);
-  const reused = findReplacedResult(tools, call, input, number - 1);
-  const runsAgain = reused === undefined && findReplacedCaller(tools, call) !== undefined;
-  tools.admit(name, slot, () => (runsAgain ? undefined : makeToolKey(name, input, number - 1)));
   if (slot !== undefined) slot.names = { id, asker, first };
+  const terms = begun?.asks === undefined ? describeUse(call, input, slot, verdict.terms) : begun;
   return {
     call,
     request: { tool: name, toolCallId, input },
@@ -60,10 +70,9 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall | { readon
     slot,
     position,
     use: { ...terms, id, asker, first },
-    // A reused call does not run, so it needs no approval.
-    rules: reused === undefined ? rules : [],
-    reused,
-    isAfterUntrusted: trust.hasReadUntrusted,
+    rules: verdict.kind === 'ask' ? chooseRules(verdict.terms, own) : [],
+    reused: verdict.kind === 'reuse' ? replacedResult : undefined,
+    isAfterUntrusted: tools.trust.hasReadUntrusted,
     workspace: tools.workspace?.version,
   };
 }
@@ -73,52 +82,32 @@ export function listOwnRules(rights: ToolRights, approval: ToolApproval = false)
   return [rights.approval ?? false, approval].filter((rule) => rule !== false);
 }
 
-interface PlannedApproval {
-  readonly terms: Omit<BegunTool, keyof ToolNames>;
-  readonly rules: readonly ToolApproval[];
-  /** True if the tool may write, and the model has read untrusted text. */
-  readonly isRestricted: boolean;
-}
-
-function classifyRules(rules: readonly ToolApproval[]): 'always' | 'byRule' | undefined {
+function classifyRules(rules: readonly ToolApproval[]): Terms['asks'] {
   if (rules.length === 0) return undefined;
   return rules.includes(true) ? 'always' : 'byRule';
 }
 
-function planApproval(
-  call: ToolCall,
+function chooseRules({ asks }: Terms, own: readonly ToolApproval[]): readonly ToolApproval[] {
+  if (asks === 'always') return [true];
+  // A deployment may have removed the function. Its first result is recorded, and without a record a person decides.
+  return own.length > 0 ? own : [() => true];
+}
+
+/** Returns the gate's terms, with the other facts that a later attempt needs. */
+function describeUse(
+  { rights }: ToolCall,
   input: unknown,
   slot: ToolSlot | undefined,
-  tools: ToolRun,
-): PlannedApproval {
-  const { name, rights, approval } = call;
-  const { trust, usedBeforeFork } = tools;
-  const { effect = 'write', trusted = false } = rights;
-  const own = listOwnRules(rights, approval);
-  const isRestricted = isRestrictedWrite(rights) && trust.hasReadUntrusted;
-  const wasUsed = usedBeforeFork.includes(name) || findReplacedCaller(tools, call) !== undefined;
-  const mayRepeat = effect === 'write' && wasUsed;
-  const hasOwnRules = own.length > 0;
-  const mustAsk = isRestricted || mayRepeat;
-  const today = mustAsk ? [true] : own;
-  if (slot?.begun?.asks !== undefined) {
-    // An earlier attempt has begun this call, so its recorded terms apply.
-    if (slot.begun.asks === 'always') return { terms: slot.begun, rules: [true], isRestricted };
-    // The function's first result is recorded. Without a record, a person decides.
-    const rules = hasOwnRules ? today : [() => true];
-    return { terms: slot.begun, rules, isRestricted };
-  }
-  const flag = (value: boolean): true | undefined => value || undefined;
+  { asks, hasApproval, cause, ...terms }: Terms,
+): Terms & Pick<BegunTool, 'input'> {
   const isInputAsSent = slot === undefined || canonicalJson(input) === canonicalJson(slot.sent);
-  const needsCause = isRestricted && !own.includes(true);
-  const terms = omitUndefined({
+  return omitUndefined({
     input: isInputAsSent ? undefined : input,
-    asks: classifyRules(today),
-    hasApproval: flag(hasOwnRules),
-    cause: needsCause ? tools.findCause() : undefined,
-    mayRepeat: flag(mayRepeat),
-    exclusive: flag(effect === 'write' || hasOwnRules),
-    trusted: flag(trusted),
+    asks,
+    hasApproval,
+    cause,
+    ...terms,
+    exclusive: rights.effect !== 'read' || hasApproval || undefined,
+    trusted: rights.trusted || undefined,
   });
-  return { terms, rules: today, isRestricted };
 }

@@ -132,12 +132,6 @@ export function refusalByRule(
   return rationale;
 }
 
-/** Returns the reason in a result of {@link refusalByRule}, or undefined for any other message. */
-export function parseRefusalByRule(message: string, tool: string): string | undefined {
-  const start = `${refusalByRule({ decide: () => undefined }, tool, '')}: `;
-  return `${message}: `.startsWith(start) ? message.slice(start.length) : undefined;
-}
-
 async function refusalOf(
   { ask, decide }: Pick<AgentContext, 'ask' | 'decide'>,
   tool: string,

@@ -5,10 +5,14 @@ import { digest } from '../../util/digest';
 
 /** Returns the next `HASH-NUMBER` for a value. `counts` has the last number of each hash. */
 function nextName(counts: Map<string, number>, value: unknown): string {
-  const hash = digest(canonicalJson(value), 16);
+  const hash = hashValue(value);
   const number = (counts.get(hash) ?? 0) + 1;
   counts.set(hash, number);
   return `${hash}-${number}`;
+}
+
+function hashValue(value: unknown): string {
+  return digest(canonicalJson(value), 16);
 }
 
 export function splitName(name: string): [hash: string, number: number] {
@@ -31,6 +35,11 @@ export class ToolNamer {
     const first = this.firstPlaces.get(hash) ?? place;
     this.firstPlaces.set(hash, first);
     return { id, first, asker: nextName(this.askers, { agent, tool: name, input: sent }) };
+  }
+
+  /** Returns the number of named calls with this tool and input. */
+  countEqual(name: string, input: unknown): number {
+    return this.alike.get(hashValue({ name, input })) ?? 0;
   }
 
   /** Notes the names of a call of an earlier attempt. */

@@ -42,6 +42,7 @@ export const DELEGATE_OPTIONS: Rows<keyof Delegate> = {
   policy: "a replacement's input",
   trusted: null,
   showActivity: null,
+  repeatable: null,
 };
 
 export const LEADER_AGENTS: Rows<LeaderAgent> = {

@@ -1,0 +1,41 @@
+/**
+ * Decides whether a model's call runs, gets an earlier result, asks a person or is refused. Every tool, delegate and
+ * handoff passes here. `pass-gate.ts` collects what the rules may know.
+ *
+ * The first rule that refuses or reuses decides. Otherwise the call asks if any rule asks.
+ */
+import { askByApproval } from './approval-rule';
+import { refuseByCalls } from './calls-rule';
+import { refuseAtLimit } from './limit-rule';
+import { askInFork, askInReplacement, reuseInReplacement } from './restart-rules';
+import { applyTrust } from './trust-rule';
+import type { GateFacts, Rule, Terms, Verdict } from './types';
+
+const RULES: readonly Rule[] = [
+  applyTrust,
+  refuseByCalls,
+  refuseAtLimit,
+  reuseInReplacement,
+  askInFork,
+  askInReplacement,
+  askByApproval,
+];
+
+export function decideCall(facts: GateFacts): Verdict {
+  const rulings = RULES.flatMap((rule) => rule(facts) ?? []);
+  const questions = rulings.filter((ruling) => ruling.kind === 'ask');
+  const final = rulings.find((ruling) => ruling.kind !== 'ask');
+  const terms = joinTerms(questions.map((question) => question.terms));
+  const { stored, approval } = facts;
+  if (stored?.asks !== undefined) {
+    // A person may have seen the question. A deployment can only make an approval function ask in any case.
+    const asks = approval !== undefined && terms.asks === 'always' ? 'always' : stored.asks;
+    return { ...(final ?? { kind: 'ask', reason: 'stored' }), terms: { ...stored, asks } };
+  }
+  return { ...(final ?? questions[0] ?? { kind: 'run' }), terms };
+}
+
+function joinTerms(all: readonly Terms[]): Terms {
+  const joined = all.reduce((sum, terms) => ({ ...sum, ...terms }), {});
+  return all.some(({ asks }) => asks === 'always') ? { ...joined, asks: 'always' } : joined;
+}

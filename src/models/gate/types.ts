@@ -1,0 +1,77 @@
+/** What the gate knows about a call, and what it can decide. All of it is plain data. */
+import type { CallLimit } from '../../core/delegation/types';
+import type { BegunTool, ToolNames } from '../../storage/transcript/entries';
+import type { ToolRights } from '../tools/tool-types';
+
+export interface GateFacts {
+  /** A `tool` is one of the agent, of an MCP server or of a chat's page, with or without `compensate`. */
+  readonly kind: 'tool' | 'delegate' | 'handoff';
+  /** The name under which the model calls it. */
+  readonly name: string;
+  /** The agent of a delegate or a handoff. */
+  readonly agent?: string | undefined;
+  readonly rights: ToolRights;
+  /** The call's own approval. `byRule`: a function decides, and its result is recorded. */
+  readonly approval?: Terms['asks'] | undefined;
+  /** True if an earlier attempt has begun the call. */
+  readonly hasBegun: boolean;
+  /** The terms that were stored when a tool's call began. */
+  readonly stored?: Terms | undefined;
+  /** Present if the model had read untrusted text when it gave its answer. */
+  readonly untrusted?: Untrusted | undefined;
+  /** Present if the agent has the option `calls` or `check`. */
+  readonly count?: CallRoom | undefined;
+  /** The limit of the task that the step of a delegate or a handoff would exceed. */
+  readonly limit?: CallLimit | undefined;
+  /** True for a handoff to an agent that has had the conversation, if no agent has worked since. */
+  readonly isCircle?: boolean | undefined;
+  /** True in a fork, if the agent has used the tool in the original task. */
+  readonly wasUsedBeforeFork?: boolean | undefined;
+  /** Present if a replaced agent has used the tool. `hasResult`: it has completed the same call. */
+  readonly replaced?: { readonly hasResult: boolean } | undefined;
+}
+
+export interface Untrusted {
+  /** The origin that a question names. Undefined if the agent cannot ask. */
+  readonly cause: string | undefined;
+  /** The origin of text from a tool or the step's input. Undefined if all such text came from other agents. */
+  readonly origin: string | undefined;
+}
+
+/** The state of the option `calls` for one call. */
+export interface CallRoom {
+  readonly min: number;
+  readonly max: number;
+  /** True if the call fits under `max`, or already counts towards it. */
+  readonly fits: boolean;
+  /** The calls that all `min` still need, as text. For a tool or a delegate, those of its answer are left out. */
+  readonly missing: string;
+}
+
+/** The part of a verdict that is stored when a tool's call begins, so that later attempts continue it alike. */
+export type Terms = Omit<BegunTool, keyof ToolNames | 'input'>;
+
+export interface Refusal {
+  readonly kind: 'refuse';
+  readonly reason: 'trust' | 'calls' | CallLimit;
+  /** The sentence for the task's log. */
+  readonly rationale: string;
+  /** The error that the model gets. */
+  readonly message: string;
+}
+
+/** The opinion of one rule. */
+export type Ruling =
+  | Refusal
+  | { readonly kind: 'reuse'; readonly reason: 'replacement' }
+  | {
+      readonly kind: 'ask';
+      readonly reason: 'trust' | 'approval' | 'fork' | 'replacement' | 'stored';
+      readonly terms: Terms;
+    };
+
+/** Returns undefined if it has no objection. */
+export type Rule = (facts: GateFacts) => Ruling | undefined;
+
+/** `terms` are those of all rules that ask. */
+export type Verdict = (Ruling | { readonly kind: 'run' }) & { readonly terms: Terms };

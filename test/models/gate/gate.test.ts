@@ -1,0 +1,68 @@
+import { decideCall } from '../../../src/models/gate/gate';
+import type { GateFacts } from '../../../src/models/gate/types';
+
+const WRITE: GateFacts = { kind: 'tool', name: 'pay', rights: {}, hasBegun: false };
+const READ = { rights: { effect: 'read' } } as const;
+const DELEGATE = { kind: 'delegate', agent: 'payer' } as const;
+const HANDOFF = { kind: 'handoff', agent: 'payer', ...READ } as const;
+const PAGE = { untrusted: { cause: 'a page', origin: 'a page' } };
+const PAGE_IN_VOTE = { untrusted: { cause: undefined, origin: 'a page' } };
+const FULL = { count: { min: 1, max: 1, fits: false, missing: '' } };
+const UNMET = { count: { min: 0, max: Infinity, fits: true, missing: 'hotel (1 more call)' } };
+
+/** A title, the facts that differ from {@link WRITE}, the verdict with its reason, and its terms. */
+type Row = [string, Partial<GateFacts>, string, object?];
+
+const ROWS: Row[] = [
+  ['a write', {}, 'run'],
+  ['a delegate', DELEGATE, 'run'],
+  ['a handoff', HANDOFF, 'run'],
+
+  ['a write after untrusted text', PAGE, 'ask trust', { asks: 'always', cause: 'a page' }],
+  ['a read after untrusted text', { ...PAGE, ...READ }, 'run'],
+  ['a write that an MCP server calls a read', { ...PAGE, rights: { readOnlyHint: true } }, 'ask trust'],
+  ['a harmless write after untrusted text', { ...PAGE, rights: { allowWritesAfterUntrusted: true } }, 'run'],
+  ["a voter's write after untrusted text", PAGE_IN_VOTE, 'refuse trust'],
+  ['the same write, once it has begun', { ...PAGE_IN_VOTE, hasBegun: true }, 'ask trust'],
+
+  ['a tool with an approval', { approval: 'always' }, 'ask approval', { asks: 'always', hasApproval: true }],
+  ['an approval function', { approval: 'byRule' }, 'ask approval', { asks: 'byRule', hasApproval: true }],
+  [
+    'an approval function after untrusted text',
+    { ...PAGE, approval: 'byRule' },
+    'ask trust',
+    { asks: 'always', hasApproval: true, cause: 'a page' },
+  ],
+  ['a delegate with an approval', { ...DELEGATE, approval: 'always' }, 'ask approval'],
+
+  ['a tool beyond its max', { ...FULL, approval: 'always' }, 'refuse calls'],
+  ['a delegate beyond its max', { ...FULL, ...DELEGATE }, 'refuse calls'],
+  ['a tool before a min is met', UNMET, 'run'],
+  ['a handoff before a min is met', { ...UNMET, ...HANDOFF }, 'refuse calls'],
+  ['the same handoff, once it has begun', { ...UNMET, ...HANDOFF, hasBegun: true }, 'run'],
+
+  ['a delegate in a full task', { ...DELEGATE, limit: 'size' }, 'refuse size'],
+  ['a handoff at the lowest level', { ...HANDOFF, limit: 'depth' }, 'refuse depth'],
+  ['a handoff in a circle', { ...HANDOFF, isCircle: true }, 'refuse depth'],
+
+  ["a fork's write", { wasUsedBeforeFork: true }, 'ask fork', { asks: 'always', mayRepeat: true }],
+  ["a fork's read", { wasUsedBeforeFork: true, ...READ }, 'run'],
+  ["a replacement's same write", { replaced: { hasResult: true }, approval: 'always' }, 'reuse replacement'],
+  ["a replacement's other write", { replaced: { hasResult: false } }, 'ask replacement'],
+
+  [
+    'a call whose approval a deployment has removed',
+    { hasBegun: true, stored: { asks: 'always', hasApproval: true } },
+    'ask stored',
+    { asks: 'always', hasApproval: true },
+  ],
+];
+
+test.each(ROWS.map(([title, facts, expected, terms]) => ({ title, facts, expected, terms })))(
+  'the verdict on $title is: $expected',
+  ({ facts, expected, terms }) => {
+    const verdict = decideCall({ ...WRITE, ...facts });
+    expect('reason' in verdict ? `${verdict.kind} ${verdict.reason}` : verdict.kind).toBe(expected);
+    expect(verdict.terms).toEqual(terms ?? (expected === 'run' ? {} : expect.anything()));
+  },
+);
