@@ -6,6 +6,7 @@ import { callersOf, isHandoff, isMainFunction } from '../core/delegation/call-tr
 import { displayAgent, displayMessage } from '../core/naming/display-names';
 import { assertNever, isRecord } from '../core/values/json';
 import { PERSON } from '../core/naming/names';
+import { isToolAgentName } from '../core/naming/tool-agent';
 import { firstCharacters, oneLine } from '../core/text/one-line';
 import { type ArtifactReference, type Stored, isArtifactReference } from '../core/values/stored';
 import { BallotBox, type BallotEvent } from '../core/task/ballot-box';
@@ -182,7 +183,7 @@ function sumUsage(state: TaskState): Map<string, ModelUsage[]> {
 
 /** Returns true for the step of a tool that needs an approval or can be undone. */
 function isToolStep({ agent = '' }: Step): boolean {
-  return agent.includes('--');
+  return isToolAgentName(agent);
 }
 
 /** Successive handoffs share one level, so that a long sequence stays readable. */

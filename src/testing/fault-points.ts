@@ -71,5 +71,5 @@ function recordKind(name: string): string {
   if (!name.includes('calls/')) return /\/(journal|events|results)-/.exec(name)?.[1] ?? 'record';
   if (name.includes('/begun-')) return 'call.begin';
   if (name.includes('.aborted-')) return 'call.aborted';
-  return name.includes('.unpaid-') ? 'call.unpaid' : 'call.record';
+  return /\.(unpaid|thrown)-/.test(name) ? 'call.unpaid' : 'call.record';
 }

@@ -1,7 +1,7 @@
 /** Keeps a replacement from repeating the writes of the agents that had its step before, and checks its output. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/errors/failures';
-import { isRecord } from '../../core/values/json';
+import { assertNever, isRecord } from '../../core/values/json';
 import type { ReplacedAgent } from '../../core/task/activity-payloads';
 import { type CallEntry, CallJournal } from '../../storage/calls/call-journal';
 import type { CallStore } from '../../storage/calls/call-places';
@@ -14,7 +14,8 @@ import type { AnyAgent } from '../define-agent';
 import type { EffectCheck } from '../saga/once';
 import { validate } from '../schemas/validate';
 import type { RemainingCall } from '../../core/delegation/call-tally';
-import { type WriteOutcome, classifyWrite, readWrites } from '../../storage/calls/read-writes';
+import { type CallOutcome, classifyCall } from '../../core/delegation/classify-call';
+import { readWrites } from '../../storage/calls/read-writes';
 
 /** The calls of write tools without `compensate` that replaced agents have begun. */
 export interface ReplacedWrites {
@@ -43,23 +44,33 @@ export async function readReplacedWrites(
   const remaining: RemainingCall[] = [];
   for (const { action, agent } of replaced) {
     const writes = await readWrites(new CallJournal(store, action, agent), agent);
-    for (const { entry, result, outcome } of writes) {
+    for (const { entry, result, outcome, target } of writes) {
       const { call, name, use } = entry;
       remaining.push(...toRemainingCall(name, call, outcome));
       // A tool with `compensate` is a step, which the task undoes. A workspace is dropped with its agent.
-      if (isRecord(result) && ('step' in result || 'workspace' in result)) continue;
+      if ((outcome.kind === 'notRun' && outcome.reason === 'step') || target === 'workspace') continue;
       // A call that threw or was interrupted may have had its effect too, and a refused one must not run unasked.
       callers.set(name, agent);
-      if (isRecord(result) && 'output' in result && !completed.has(call))
+      if (outcome.kind === 'completed' && outcome.output !== undefined && !completed.has(call))
         completed.set(call, { agent, result, isTrusted: use?.trusted === true });
     }
   }
   return { callers, completed, remaining };
 }
 
-function toRemainingCall(name: string, key: string, outcome: WriteOutcome): RemainingCall[] {
-  if (outcome === 'notRun') return [];
-  return [outcome === 'completed' ? { name, work: 'completed', key } : { name, work: 'started' }];
+function toRemainingCall(name: string, key: string, outcome: CallOutcome): RemainingCall[] {
+  switch (outcome.kind) {
+    case 'notRun':
+    case 'refused':
+      return [];
+    case 'completed':
+      return [outcome.output === undefined ? { name, work: 'started' } : { name, work: 'completed', key }];
+    case 'threw':
+    case 'interrupted':
+      return [{ name, work: 'started' }];
+    default:
+      return assertNever(outcome);
+  }
 }
 
 /** Returns the calls among `entries` that may have run. */
@@ -67,9 +78,10 @@ export async function readRemainingCalls(
   entries: readonly CallEntry[],
   readResult: (key: string) => Promise<unknown>,
 ): Promise<RemainingCall[]> {
-  const calls = await mapConcurrently(entries, READS_AT_ONCE, async ({ call: key, name }) =>
-    toRemainingCall(name, key, classifyWrite(await readResult(key))),
-  );
+  const calls = await mapConcurrently(entries, READS_AT_ONCE, async ({ call: key, name }) => {
+    const result = await readResult(key);
+    return toRemainingCall(name, key, classifyCall(result === undefined ? undefined : { result }));
+  });
   return calls.flat();
 }
 

@@ -14,8 +14,9 @@ import { randomUUID } from 'node:crypto';
 import type { MaximumCost } from '../../core/budget/account';
 import type { Decision } from '../../core/event-log/decision';
 import { failureInfo } from '../../core/errors/failure-info';
-import { CadreError } from '../../core/errors/failures';
-import { valueAt } from '../../core/values/json';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { classifyCall } from '../../core/delegation/classify-call';
+import { isQuestionFailure } from '../../core/task/questions';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isUnpaid } from '../../core/errors/outcome';
 import { strictJson } from '../../core/values/strict-json';
@@ -309,8 +310,7 @@ export class AttemptCalls implements RecordedCalls {
     this.sending.add(passing);
     const exitGate = await passing.finally(() => this.sending.delete(passing));
     const record = await this.sendAndRecord(call, entry, at).finally(exitGate);
-    // The error of a tool is recorded as its result.
-    if (writes && valueAt(record.result, ['error']) === undefined) this.options.note?.endEffect();
+    if (writes && classifyCall(record).kind !== 'threw') this.options.note?.endEffect();
     return record;
   }
 
@@ -369,8 +369,11 @@ export class AttemptCalls implements RecordedCalls {
       const isFree = call.hasOwnLimit && !this.charges.hasBudget(entry);
       return await call.run(isFree ? undefined : entry.reserves);
     } catch (error) {
-      if (this.isUnpaid(call, error)) await this.markUnpaid(entry);
-      else if (call.kind === 'model') {
+      if (this.isUnpaid(call, error)) {
+        const writes = mayWrite(call, this.journal.findEntry(entry.call, entry.try) ?? entry);
+        const isQuestion = isCadreError(error) && isQuestionFailure(error);
+        await this.markUnpaid(entry, writes && !isQuestion ? 'thrown' : undefined);
+      } else if (call.kind === 'model') {
         // The call was aborted, or failed after the provider may have begun, as behind a gateway.
         const estimate = call.onAbort?.estimate(performance.now() - began, entry.reserves ?? NOTHING);
         await this.settleAborted(entry, estimate ?? reservedUsage(entry));
@@ -448,13 +451,17 @@ export class AttemptCalls implements RecordedCalls {
 
   /**
    * Records that a call cost nothing. If that fails, it is only logged, because the error of the call is more
-   * important.
+   * important. `thrown`: a write has failed, and may have had its effect first.
    */
-  private async markUnpaid(entry: CallEntry, why?: 'neverBegun'): Promise<void> {
+  private async markUnpaid(entry: CallEntry, why?: 'neverBegun' | 'thrown'): Promise<void> {
     this.charges.settle(entry, NOTHING);
-    await this.journal.markUnpaid(entry, why).catch((error: unknown) => {
+    try {
+      // This mark comes first, because the other one alone reads as a call that waits for a person.
+      if (why === 'thrown') await this.journal.markThrown(entry);
+      await this.journal.markUnpaid(entry, why === 'neverBegun' ? why : undefined);
+    } catch (error) {
       this.options.log.warn('Could not record that a call cost nothing', { call: entry.call, error });
-    });
+    }
   }
 
   /** Frees the reservation of the last try if it was aborted, because the next try may need the room. */

@@ -196,7 +196,7 @@ export class TaskOutput {
   /** Returns undefined unless the step has run a tool with `compensate` in a chat. */
   private async readToolStep(step: string, output: Stored): Promise<StreamItem[] | undefined> {
     const { toolCallId } = planStep(this.fold.passing, step)?.call ?? {};
-    if (!this.isChat || toolCallId === undefined || !this.agentOf(step).includes('--')) return undefined;
+    if (!this.isChat || toolCallId === undefined || !isToolAgentName(this.agentOf(step))) return undefined;
     if (valueAt(await this.readInput(step), ['toolCallId']) !== toolCallId) return undefined;
     return toolStepItems(toolCallId, await load(this.artifacts, output));
   }

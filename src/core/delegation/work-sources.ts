@@ -2,10 +2,11 @@
 import { idempotencyKey } from '../attempt/envelope';
 import { type TaskState, actorOf, assignmentOf, policyOf, rootOfStep, stepState } from '../event-log/state';
 import { PERSON } from '../naming/names';
-import { type StackEntry, findCompensation } from '../saga/compensation-stack';
+import type { StackEntry } from '../saga/compensation-stack';
 import type { Step } from '../task/plan';
-import { isOnStack, isReplaced, listReplacedAgents } from '../task/replacement';
+import { isReplaced, listReplacedAgents } from '../task/replacement';
 import { callStep, callersOf, subtreeOf, wasUnfinished } from './call-tree';
+import { findUndoState } from './step-effect';
 import type { WorkSource } from './types';
 
 /**
@@ -52,10 +53,8 @@ export function listSources(state: TaskState, step: Step, isDropped: boolean): W
 
 /** Returns undefined if the work has no compensation. */
 function findFateOfUndo(state: TaskState, entry: StackEntry): WorkSource['fate'] {
-  const kind = findCompensation(state, entry)?.kind;
-  if (kind === 'undone') return 'undone';
-  if (kind === 'skipped') return 'stays';
-  return kind !== undefined || isOnStack(state, entry) ? 'undoable' : undefined;
+  const undo = findUndoState(state, entry);
+  return undo === 'skipped' ? 'stays' : undo;
 }
 
 /** Describes the work of a step's current agent that has no compensation. */

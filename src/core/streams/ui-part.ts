@@ -1,4 +1,5 @@
 /** The parts of an answer in a chat, in the format of the AI SDK's UI messages. Threads store them, so only add fields. */
+import { isRefusalMessage } from '../delegation/classify-call';
 import { UNFINISHED_TOOL } from '../thread/message';
 
 /** A part that an agent or a tool adds to the answer with `context.stream`. */
@@ -113,7 +114,7 @@ export function endCall(
   }: UiCall,
   { output = null, error }: { readonly output?: unknown; readonly error?: string },
 ): UiCall {
-  if (error !== undefined && isDenial(error)) {
+  if (error !== undefined && isRefusalMessage(error)) {
     const id = approval?.id ?? call.toolCallId;
     return { ...call, state: 'output-denied', errorText: error, approval: { id, approved: false } };
   }
@@ -123,11 +124,3 @@ export function endCall(
   const hasRun = error !== UNFINISHED_TOOL && waitsFor !== 'agent';
   return { ...call, state: 'output-error', errorText: error, ...(hasRun && approved) };
 }
-
-/** Returns true for the error of a call that a person or a rule has refused. */
-export function isDenial(error: string): boolean {
-  return DENIAL.test(error);
-}
-
-const DENIAL =
-  /(A person|A rule of the agent) refused this call of the tool|was refused, because no person approved it|\) failed: A person said no/;

@@ -1,7 +1,8 @@
 /** Makes a data part for each call of a delegate with `showActivity`. The parts have only names and states. */
 import type { AnswerItem, ChatEvent, DataItem, ToolResultItem } from '../streams/entry';
 import type { StepPart } from '../streams/part';
-import { isCall, isDenial, toolNameOf } from '../streams/ui-part';
+import { isRefusalMessage } from '../delegation/classify-call';
+import { isCall, toolNameOf } from '../streams/ui-part';
 
 type State = 'running' | 'completed' | 'failed' | 'denied' | 'stopped';
 
@@ -101,7 +102,7 @@ export class DelegateActivity {
     if (call === undefined) return false;
     this.open.delete(call);
     if (error === undefined) this.show(call, 'completed');
-    else this.show(call, isDenial(error) ? 'denied' : 'failed');
+    else this.show(call, isRefusalMessage(error) ? 'denied' : 'failed');
     return true;
   }
 

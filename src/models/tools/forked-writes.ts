@@ -3,12 +3,13 @@
  * original task shows that it has run.
  */
 import type { Ask } from '../../activities/questions/ask';
-import { isRecord } from '../../core/values/json';
+import { mayHaveEffect } from '../../core/delegation/classify-call';
 import type { RestartedAgent } from '../../core/task/activity-payloads';
 import { CallJournal } from '../../storage/calls/call-journal';
 import { type CallStore, openCallStore } from '../../storage/calls/call-places';
+import { readOutcome } from '../../storage/calls/read-writes';
 
-/** Returns the names of the tools that have returned, or were interrupted, in the original task. */
+/** Returns the names of the tools that may have had an effect in the original task. */
 export async function listUsedTools(
   store: CallStore,
   restarted: readonly RestartedAgent[],
@@ -19,9 +20,10 @@ export async function listUsedTools(
     await journal.open();
     for (const entry of journal.begun) {
       if (entry.kind !== 'tool' || used.has(entry.name)) continue;
-      const { result } = (await journal.recall(entry.call)) ?? {};
-      if (isRecord(result) ? 'output' in result : !(await journal.isMarkedUnpaid(entry)))
-        used.add(entry.name);
+      const outcome = await readOutcome(journal, entry);
+      // A reused result is that of a replaced agent's call, which did run.
+      const isReused = outcome.kind === 'notRun' && outcome.reason === 'reused';
+      if (isReused || mayHaveEffect(outcome)) used.add(entry.name);
     }
   }
   return [...used];

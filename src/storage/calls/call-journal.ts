@@ -220,6 +220,15 @@ export class CallJournal {
     await this.write(mark, Buffer.from(why === undefined ? '' : JSON.stringify({ [why]: true })));
   }
 
+  /** Records that a write tool has thrown an error which ends its attempt. Such a call gets no record. */
+  async markThrown(entry: CallEntry): Promise<void> {
+    await this.write(thrownMarkName(entry), Buffer.alloc(0));
+  }
+
+  async hasThrown(entry: CallEntry): Promise<boolean> {
+    return (await this.readContent(thrownMarkName(entry))) !== undefined;
+  }
+
   /** Returns true if this try was stopped before anything was sent or run. */
   async hasNeverBegun(entry: CallEntry): Promise<boolean> {
     if ((await this.recall(entry.call))?.try === entry.try) return false;
@@ -421,6 +430,10 @@ function entryName(number: number): string {
 
 function unpaidMarkName({ call, try: number }: CallEntry): string {
   return `${call}.unpaid-${number}`;
+}
+
+function thrownMarkName({ call, try: number }: CallEntry): string {
+  return `${call}.thrown-${number}`;
 }
 
 function estimateName({ call, try: number }: CallEntry): string {

@@ -2,7 +2,7 @@
 import type { Account } from '../../core/delegation/account';
 import type { WorkSource } from '../../core/delegation/types';
 import { isCadreError } from '../../core/errors/failures';
-import { valueAt } from '../../core/values/json';
+import { assertNever, valueAt } from '../../core/values/json';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { CallJournal } from './call-journal';
 import type { CallStore } from './call-places';
@@ -42,7 +42,6 @@ async function readItems(source: WorkSource, store: CallStore): Promise<Item[]> 
     const journal = new CallJournal(store, action, agent);
     const items: Item[] = [];
     for (const write of await readWrites(journal, agent)) {
-      if (source.stopped && (await awaitsApproval(write, journal))) continue;
       const found = findFate(write, source);
       if (found !== undefined) items.push({ fate: found, name: write.entry.name });
     }
@@ -54,15 +53,24 @@ async function readItems(source: WorkSource, store: CallStore): Promise<Item[]> 
   }
 }
 
-function findFate({ outcome, target }: Write, { dropped }: WorkSource): Item['fate'] | undefined {
-  if (outcome === 'notRun') return undefined;
+function findFate({ outcome, target }: Write, { dropped, stopped }: WorkSource): Item['fate'] | undefined {
   if (dropped && target !== 'outside')
-    return target === 'memory' && outcome === 'completed' ? 'undone' : undefined;
-  return outcome === 'completed' ? 'stays' : 'unknown';
-}
-
-async function awaitsApproval({ entry, outcome }: Write, journal: CallJournal): Promise<boolean> {
-  return outcome === 'interrupted' && entry.use?.asks !== undefined && journal.isMarkedUnpaid(entry);
+    return target === 'memory' && outcome.kind === 'completed' ? 'undone' : undefined;
+  switch (outcome.kind) {
+    case 'notRun':
+      // Earlier releases left the same mark if an approved tool failed its step.
+      return outcome.reason === 'approval' && !stopped ? 'unknown' : undefined;
+    case 'refused':
+      return undefined;
+    case 'completed':
+      // The result of a call that code has recorded may itself report a failure.
+      return outcome.output === undefined ? 'unknown' : 'stays';
+    case 'threw':
+    case 'interrupted':
+      return 'unknown';
+    default:
+      return assertNever(outcome);
+  }
 }
 
 async function mayHaveOtherEffects(journal: CallJournal, { unrecorded }: WorkSource): Promise<boolean> {

@@ -1,6 +1,6 @@
 /** Finds the calls of an answer that have run as steps. A provider may give several calls the same id. */
 import { canonicalJson, valueAt } from '../../../core/values/json';
-import { kebabCase } from '../../../core/text/kebab-case';
+import { isAgentOfTool, isToolAgentName } from '../../../core/naming/tool-agent';
 import type { Step } from '../../../core/task/plan';
 import type { ToolPart } from '../../../core/thread/message';
 import type { ArtifactStore } from '../../../storage/artifact-store';
@@ -36,8 +36,8 @@ async function chooseCall(
   const { agent = '' } = step;
   const given = step.storedInput ? await load(artifacts, step.storedInput) : step.input;
   // The step of a tool with `compensate` wraps the tool's input.
-  const input = canonicalJson((agent.includes('--') ? valueAt(given, ['input']) : given) ?? null);
-  const named = prefer(candidates, ({ tool }) => agent === tool || agent.endsWith(`--${kebabCase(tool)}`));
+  const input = canonicalJson((isToolAgentName(agent) ? valueAt(given, ['input']) : given) ?? null);
+  const named = prefer(candidates, ({ tool }) => agent === tool || isAgentOfTool(agent, tool));
   const equal = prefer(named, (call) => canonicalJson(call.input ?? null) === input);
   // A refused call has an error but no step, and a failed step must not get the call of its second try.
   const hasFailed = stepState(task, step.id).kind === 'failed';

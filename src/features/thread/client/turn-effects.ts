@@ -1,11 +1,13 @@
 /** Describes the effects of an ended turn for people and for the models of later turns. */
 import { unlessNotFound } from '../../../client/connection/grpc-status';
-import { type Effect, listEffects } from '../../../client/task/effects';
+import { type TaskEffect, listEffects } from '../../../client/task/effects';
 import { lastState } from '../../../client/task/last-state';
 import type { TaskSource } from '../../../client/task/task-source';
 import { describeResumes } from '../../../client/task/undo-status';
 import { callersOf } from '../../../core/delegation/call-tree';
-import { isRecord } from '../../../core/values/json';
+import { isRefusalMessage } from '../../../core/delegation/classify-call';
+import { isToolAgentName } from '../../../core/naming/tool-agent';
+import { assertNever, isRecord } from '../../../core/values/json';
 import { truncate } from '../../../core/text/one-line';
 import type { Step } from '../../../core/task/plan';
 import { type TaskState, actorOf, planStep, stepState } from '../../../core/event-log/state';
@@ -73,21 +75,36 @@ export async function describeEffects(
     pending: [],
     undoneCalls: [],
   };
-  const remaining = (effects: readonly Effect[]): string[] =>
-    task.takenBack && effects.some(({ fate }) => fate === 'undoable') ? found.pending : found.standing;
-  const byCall = new Map<Step, Effect[]>();
-  const [ownTools, interrupted] = [new Map<string, Effect>(), new Set<string>()];
+  const remaining = (effects: readonly TaskEffect[]): string[] =>
+    task.takenBack && effects.some(({ undo }) => undo === 'undoable') ? found.pending : found.standing;
+  const byCall = new Map<Step, TaskEffect[]>();
+  const ownTools = new Map<string, TaskEffect>();
+  const [interrupted, threw] = [new Set<string>(), new Set<string>()];
+  const addOwnTool = (effect: TaskEffect): unknown => {
+    switch (effect.outcome) {
+      case 'completed':
+        return ownTools.set(effect.name, effect);
+      case 'threw':
+        return threw.add(effect.name);
+      case 'interrupted':
+      case 'running':
+        return interrupted.add(effect.name);
+      default:
+        return assertNever(effect.outcome);
+    }
+  };
   for (const effect of await listEffects(task, artifacts)) {
+    // The account of the failed call or turn names a step without a compensation that has not completed.
+    if (effect.kind === 'step' && effect.undo === 'none' && effect.outcome !== 'completed') continue;
     const call = findDelegate(task, effect.step);
     if (call !== undefined && isUndoneFirstTry(task, call, effect)) continue;
     if (call !== undefined) byCall.set(call, [...(byCall.get(call) ?? []), effect]);
-    else if (effect.isInterrupted) interrupted.add(effect.name);
-    else if (effect.kind === 'tool') ownTools.set(effect.name, effect);
-    else (effect.fate === 'undone' ? found.undone : remaining([effect])).push(effect.name);
+    else if (effect.kind === 'tool') addOwnTool(effect);
+    else (effect.undo === 'undone' ? found.undone : remaining([effect])).push(effect.name);
   }
   for (const [name, effect] of ownTools) {
     const calls = tools.filter(({ tool, error }) => tool === name && error === undefined);
-    const isUndone = effect.fate === 'undone';
+    const isUndone = effect.undo === 'undone';
     (isUndone ? found.undone : remaining([effect])).push(
       ...(calls.length === 0 ? [name] : calls.map(describeCall)),
     );
@@ -98,13 +115,18 @@ export async function describeEffects(
     for (const call of calls.length === 0 ? [name] : calls.map(describeCall))
       found.standing.push(describeStopped(call));
   }
+  for (const name of threw) {
+    const calls = tools.filter((part) => part.tool === name && hasThrown(part));
+    for (const call of calls.length === 0 ? [name] : calls.map(describeCall))
+      found.standing.push(`${call} failed, and may have had an effect`);
+  }
   const called = (task.plan?.steps ?? []).filter(({ id }) => findDelegate(task, id)?.id === id);
   const matches = await matchCalls(task, called, tools, artifacts);
   for (const [step, effects] of byCall) {
     const call = matches.get(step.id);
     const toolCallId = call ? identifyCall(call, tools) : step.call?.toolCallId;
     const text = await describeStep(task, step, call, artifacts);
-    const undone = effects.filter(({ fate }) => fate === 'undone').length;
+    const undone = effects.filter(({ undo }) => undo === 'undone').length;
     if (undone < effects.length) remaining(effects).push(undone === 0 ? text : `${text}, partly undone`);
     else found.undone.push(text);
     if (undone === effects.length && toolCallId !== undefined) found.undoneCalls.push(toolCallId);
@@ -129,8 +151,8 @@ export function describeParts(parts: readonly MessagePart[]): TurnEffects {
 }
 
 /** Returns true if `effect` was undone early within a call that continued. That does not undo the call. */
-function isUndoneFirstTry(task: TaskState, call: Step, { step, name: agent, fate }: Effect): boolean {
-  if (fate !== 'undone' || !findCompensation(task, { step, agent })?.early) return false;
+function isUndoneFirstTry(task: TaskState, call: Step, { step, name: agent, undo }: TaskEffect): boolean {
+  if (undo !== 'undone' || !findCompensation(task, { step, agent })?.early) return false;
   return [call, ...callersOf(task, call.id)].every((one) => {
     const { kind } = stepState(task, one.id);
     return kind !== 'failed' && kind !== 'cancelled' && !one.call?.spare;
@@ -154,13 +176,17 @@ async function describeStep(
   const output = now.kind === 'completed' ? await load(artifacts, now.output) : undefined;
   const agent = actorOf(task, step);
   // The step of a tool with `compensate` wraps the tool's input and output.
-  if (!isRecord(input) || !agent.includes('--') || typeof input['toolCallId'] !== 'string')
+  if (!isRecord(input) || !isToolAgentName(agent) || typeof input['toolCallId'] !== 'string')
     return describeCall({ tool: agent, input, output });
   return describeCall({
     tool: call?.tool ?? agent,
     input: input['input'],
     output: isRecord(output) ? output['output'] : undefined,
   });
+}
+
+function hasThrown({ error }: ToolPart): boolean {
+  return error !== undefined && error !== UNFINISHED_TOOL && !isRefusalMessage(error);
 }
 
 function describeStopped(call: string): string {

@@ -5,7 +5,7 @@
  * 2. A terminated undo is resumed like any terminated task.
  */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { listEffects } from '../../../client/task/effects';
+import { listEffects, staysAfterUndo } from '../../../client/task/effects';
 import { lastState } from '../../../client/task/last-state';
 import { resumeExecution, startResume } from '../../../client/task/resume';
 import { type TaskLineage, readLineage } from '../../../client/task/task-lineage';
@@ -136,10 +136,8 @@ export async function previewState(
     count: 1,
     ...(step && { step }),
   });
-  const steps = effects.filter(({ fate, kind }) => fate === 'undoable' && kind === 'step').map(itemOf);
-  const stays = effects
-    .filter(({ fate }) => fate === 'stays')
-    .map((one) => ({ ...itemOf(one), reason: one.kind }));
+  const steps = effects.filter(({ undo, kind }) => undo === 'undoable' && kind === 'step').map(itemOf);
+  const stays = effects.filter(staysAfterUndo).map((one) => ({ ...itemOf(one), reason: one.kind }));
   const saves = await previewSaves(state, artifacts);
   return {
     undoes: [...steps.toReversed(), ...saves.undoes],

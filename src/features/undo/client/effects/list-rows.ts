@@ -18,6 +18,8 @@ export interface RunEffects {
   readonly failure?: string;
 }
 
+const WITHOUT_COMPENSATE: readonly Fate[] = ['noCompensate', 'threw', 'interrupted'];
+
 /** Reads the effects of a run that are still in place. A run that is undone has at least one, so that it can be left out. */
 export async function listRunEffects(client: UndoClient, preview: RunPreview): Promise<RunEffects> {
   const { id } = preview.run;
@@ -47,7 +49,7 @@ export async function listRunEffects(client: UndoClient, preview: RunPreview): P
 export function listStaying(preview: RunPreview, effects: readonly ListedEffect[] = []): RunPreview['stays'] {
   if (preview.kind === 'undoable' || preview.stays.length > 0) return preview.stays;
   return effects.flatMap(({ tool: name, fate, kind }) =>
-    fate === 'noCompensate' && kind !== undefined ? { name, count: 1, reason: kind } : [],
+    WITHOUT_COMPENSATE.includes(fate) && kind !== undefined ? { name, count: 1, reason: kind } : [],
   );
 }
 

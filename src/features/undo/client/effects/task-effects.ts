@@ -1,19 +1,13 @@
 /** Reads the effects in the state of one task or row. Each has the fate that it gets if the task is undone. */
-import { openJournalOf } from '../../../../client/task/effects';
+import { type TaskEffect, listEffects, openJournalOf } from '../../../../client/task/effects';
 import { failureInfo } from '../../../../core/errors/failure-info';
-import { valueAt } from '../../../../core/values/json';
+import { assertNever, valueAt } from '../../../../core/values/json';
 import { PERSON } from '../../../../core/naming/names';
+import { isToolAgentName, shortAgentName } from '../../../../core/naming/tool-agent';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { DAMAGED } from '../../../../core/errors/store-outage';
 import type { Step } from '../../../../core/task/plan';
-import {
-  type TaskState,
-  actorOf,
-  assignmentOf,
-  pivotPassed,
-  policyOf,
-  stepState,
-} from '../../../../core/event-log/state';
+import { type TaskState, actorOf, planStep } from '../../../../core/event-log/state';
 import { actInput, stepInputs } from '../../../../core/task/step-inputs';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import type { CallJournal } from '../../../../storage/calls/call-journal';
@@ -23,7 +17,7 @@ import { digest } from '../../../../util/digest';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import { type EffectRow, type Fate, ROW_KEY_LENGTH } from '../../core/effect-rows';
 import { readKnowledgeEffects } from './knowledge-effects';
-import { readToolEffects } from './tool-effects';
+import { readToolInput } from './tool-input';
 
 /** An effect before it becomes a row. `gone`: it has been undone already. */
 export interface FoundEffect extends Omit<EffectRow, 'id' | 'run' | 'outcome' | 'reason'> {
@@ -52,18 +46,18 @@ export async function readTaskEffects(
   task: TimedState,
   artifacts: ArtifactStore,
 ): Promise<(readonly [Step, FoundEffect[]])[]> {
+  const { state, calls } = task;
   const journals = new Map<string, Promise<CallJournal>>();
-  const open = (step: Step, agent: string): Promise<CallJournal> => {
-    const name = `${step.id} ${agent}`;
-    const journal = journals.get(name) ?? openJournalOf(task.state, step, task.calls, agent);
-    journals.set(name, journal);
+  const open = (step: Step): Promise<CallJournal> => {
+    const journal = journals.get(step.id) ?? openJournalOf(state, step, calls);
+    journals.set(step.id, journal);
     return journal;
   };
-  return mapConcurrently(
-    task.state.plan?.steps ?? [],
-    READS_AT_ONCE,
-    async (step) => [step, await readStepEffects(task, step, artifacts, open)] as const,
-  );
+  const effects = await listEffects(state, calls, { everyCall: true });
+  return mapConcurrently(state.plan?.steps ?? [], READS_AT_ONCE, async (step) => {
+    const listed = step.map ? [] : effects.filter((one) => one.step === step.id);
+    return [step, await readStepEffects(task, step, listed, artifacts, open)] as const;
+  });
 }
 
 export function effectKey(...parts: readonly (string | number)[]): string {
@@ -86,38 +80,34 @@ export function unlessDamaged(error: unknown): undefined {
 async function readStepEffects(
   { state, times, startedAt, hasUsedOnce }: TimedState,
   step: Step,
+  listed: readonly TaskEffect[],
   artifacts: ArtifactStore,
-  open: (step: Step, agent: string) => Promise<CallJournal>,
+  open: (step: Step) => Promise<CallJournal>,
 ): Promise<FoundEffect[]> {
   const { id } = step;
   const time = times.get(id) ?? startedAt;
   const effects: FoundEffect[] = [];
   const add = (
-    place: string,
+    part: string,
     effect: Pick<FoundEffect, 'time' | 'tool' | 'input' | 'fate' | 'kind'>,
   ): void => {
     const { input, ...rest } = effect;
-    const key = effectKey(state.root, id, place);
+    const key = effectKey(state.root, id, part);
     effects.push({ key, ...ownerOfState(state), ...rest, ...omitUndefined({ input }) });
   };
-  const hasAgent = step.agent !== undefined && step.agent !== PERSON && !step.wait && !step.map;
-  const agents = hasAgent ? [...(assignmentOf(state, id)?.before ?? []), actorOf(state, step)] : [];
-  for (const agent of new Set(agents)) {
-    const fate = fateOfStep(state, step, agent);
-    if (fate !== undefined) {
-      const given = await readStepInput(state, step, artifacts).catch(unlessDamaged);
-      const caller = isToolStep(agent)
-        ? state.plan?.steps.find((one) => one.id === step.call?.by)
-        : undefined;
-      const call = caller && (await open(caller, actorOf(state, caller))).entryAt(step.call?.place ?? '');
-      // The name of a tool's agent has the tool's name only in kebab case.
-      const tool = caller ? (call?.name ?? agent.slice(agent.indexOf('--') + 2)) : agent;
-      add(agent, { time, tool, input: caller ? valueAt(given, ['input']) : given, fate, kind: 'step' });
+  for (const effect of listed) {
+    const { agent, kind } = effect;
+    const fate = toFate(effect);
+    if (kind === 'step') {
+      add(agent, { time, ...(await describeStep(state, step, agent, artifacts, open)), fate, kind });
+    } else if (effect.target !== 'memory') {
+      // The calls of a memory are listed below, as changes to knowledge.
+      const { journal, entry } = effect;
+      const input = await readToolInput(journal, entry);
+      add(`${agent} ${entry.call}`, { time: entry.at ?? time, tool: entry.name, input, fate, kind });
     }
-    if (step.run || isToolStep(agent) || isStacked(state, id, agent)) continue;
-    for (const { call, ...effect } of await readToolEffects(await open(step, agent), agent))
-      add(`${agent} ${call}`, { ...effect, time: effect.time ?? time, kind: 'tool' });
   }
+  const hasAgent = step.agent !== undefined && step.agent !== PERSON && !step.wait && !step.map;
   // A tool that claims to read may still call `once`. Only the ledger has the names of those effects.
   if (effects.length === 0 && hasAgent && !step.run && (await hasUsedOnce?.(id)))
     add('once', { time, tool: `${actorOf(state, step)} (once)`, fate: 'noCompensate' });
@@ -126,30 +116,36 @@ async function readStepEffects(
   return effects;
 }
 
-/** Returns undefined if the step itself is no effect. A model agent has effects only through its tools and delegates. */
-function fateOfStep(state: TaskState, step: Step, agent: string): FoundEffect['fate'] | undefined {
-  const { id } = step;
-  const settled = state.compensations?.find((one) => one.step === id && one.agent === agent)?.kind;
-  if (settled === 'undone') return 'gone';
-  if (settled === 'skipped') return 'skipped';
-  if (isStacked(state, id, agent)) return 'compensated';
-  if (step.run || policyOf(state, agent)?.perCall !== undefined) return undefined;
-  const now = stepState(state, id);
-  if (agent !== actorOf(state, step)) return state.attempted?.[id] ? 'threw' : undefined;
-  if (now.kind === 'completed' && now.skipped === undefined)
-    return pivotPassed(state) && policyOf(state, agent)?.compensation ? 'pivot' : 'noCompensate';
-  if (now.kind === 'cancelled' || 'dismissed' in now) return 'interrupted';
-  if (['scheduled', 'suspended', 'asking'].includes(now.kind))
-    return state.phase.kind === 'terminated' ? 'interrupted' : 'running';
-  return state.attempted?.[id] ? 'threw' : undefined;
+function toFate({ undo, outcome }: TaskEffect): FoundEffect['fate'] {
+  switch (undo) {
+    case 'undoable':
+      return 'compensated';
+    case 'undone':
+      return 'gone';
+    case 'skipped':
+    case 'pivot':
+      return undo;
+    case 'none':
+      return outcome === 'completed' ? 'noCompensate' : outcome;
+    default:
+      return assertNever(undo);
+  }
 }
 
-function isStacked({ stack = [] }: TaskState, step: string, agent: string): boolean {
-  return stack.some((one) => one.step === step && one.agent === agent);
-}
-
-function isToolStep(agent: string): boolean {
-  return agent.includes('--');
+/** Returns the name and the input of a step's agent. For a tool with `compensate`, it returns those of the tool. */
+async function describeStep(
+  state: TaskState,
+  step: Step,
+  agent: string,
+  artifacts: ArtifactStore,
+  open: (step: Step) => Promise<CallJournal>,
+): Promise<Pick<FoundEffect, 'tool' | 'input'>> {
+  const input = await readStepInput(state, step, artifacts).catch(unlessDamaged);
+  const caller = isToolAgentName(agent) && step.call ? planStep(state, step.call.by) : undefined;
+  if (caller === undefined) return { tool: agent, input };
+  const call = (await open(caller)).entryAt(step.call?.place ?? '');
+  // The name of a tool's agent has the tool's name only in kebab case.
+  return { tool: call?.name ?? shortAgentName(agent), input: valueAt(input, ['input']) };
 }
 
 async function readStepInput(state: TaskState, step: Step, artifacts: ArtifactStore): Promise<unknown> {

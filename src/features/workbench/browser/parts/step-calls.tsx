@@ -1,6 +1,7 @@
 /** The recorded calls of a step: the selected one with its conversation, and the list of all. */
 import type { JSX } from 'preact';
 import type { StepCall } from '../../../../client/task/step-calls';
+import { classifyCall } from '../../../../core/delegation/classify-call';
 import { countOf } from '../../../../core/text/count-of';
 import { isRecord } from '../../../../core/values/json';
 import { isStoredFolder } from '../../../../core/values/stored-folder';
@@ -106,7 +107,7 @@ export function CallList({
 }
 
 function describeCall({ try: number, result, usage, duration: ms, voter }: StepCall): string[] {
-  const failed = isRecord(result) && result['error'] !== undefined;
+  const failed = result !== undefined && classifyCall({ result }).kind === 'threw';
   return [
     ...(voter === undefined ? [] : [`by ${voter}`]),
     ...(number > 1 ? [`try ${number}`] : []),
