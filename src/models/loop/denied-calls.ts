@@ -5,7 +5,7 @@
 import { valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Decide } from '../tools/sdk-approvals';
-import { parseRuleRefusal } from '../../storage/calls/classify-call';
+import { parseRuleRefusal } from '../../core/delegation/classify-call';
 import type { Answer } from './conversation-options';
 import type { ToolSlot } from './open-step';
 
