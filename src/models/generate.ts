@@ -14,6 +14,8 @@ import { NO_MODELS } from '../activities/attempt/attempt-models';
 import { readAttemptState } from '../activities/attempt/attempt-state';
 import { refuseCall } from '../activities/delegation/agent-calls';
 import { scopeFields } from '../core/task/task-scope';
+import { PartList } from './loop/part-list';
+import { SteeringPart } from './steering/steering-part';
 import { StepTranscript } from './loop/transcript';
 import type { Model } from './loop/conversation-options';
 import { Learning, NO_KNOWLEDGE } from '../activities/crdt/learning';
@@ -96,6 +98,7 @@ export async function generate<Value>(
     context,
     attempt,
     tools: new ToolRun(context, attempt),
+    parts: new PartList([new SteeringPart(context)]),
     rights: () => ({}),
     hasOwnLoop: true,
     loop: (settings) => new ToolLoopAgent(settings),

@@ -19,29 +19,19 @@ const READ_TIME_LIMIT = 5000;
 const ORIGIN = 'a note on the board';
 
 export class NoteDelivery {
-  /** True if the board has been read for the next call. */
-  private hasLooked = false;
+  constructor(
+    private readonly conversation: Conversing<unknown>,
+    private readonly board: StepBoard,
+  ) {}
 
-  constructor(private readonly conversation: Conversing<unknown>) {}
-
-  /** Must run before a run of the AI SDK's loop. The run before may have delivered the changes for its first call. */
-  async beforeRun(): Promise<void> {
-    if (!this.hasLooked) await this.deliver();
-    this.hasLooked = false;
-  }
-
-  /** Must run between two steps of a run. Returns true if the prompt has changed, so that another run must send it. */
-  async betweenSteps(): Promise<boolean> {
-    return (this.hasLooked = await this.deliver());
-  }
-
-  private async deliver(): Promise<boolean> {
-    const { board, transcript, tools } = this.conversation;
+  /** Returns true if it has added a message. */
+  async deliver(): Promise<boolean> {
+    const { transcript, tools } = this.conversation;
     // A call that has begun keeps its prompt, and a provider that continues its own tools accepts no message.
-    if (board === undefined || transcript.hasBegunCall || transcript.state.unfinished) return false;
-    const content = await this.look(board);
+    if (transcript.hasBegunCall || transcript.state.unfinished) return false;
+    const content = await this.look();
     if (content === undefined) return false;
-    const { added, withdrawn } = this.findChanges(board, content);
+    const { added, withdrawn } = this.findChanges(content);
     transcript.state.board = toView(content);
     if (added.length === 0 && withdrawn.length === 0) return false;
     tools.trust.noteAgentText(ORIGIN);
@@ -58,7 +48,7 @@ export class NoteDelivery {
   }
 
   /** Returns undefined if the board does not answer in time. The model then gets the changes before a later call. */
-  private async look(board: StepBoard): Promise<BoardContent | undefined> {
+  private async look(): Promise<BoardContent | undefined> {
     const { signal, log } = this.conversation.context;
     const limit = new AbortController();
     const timer = setTimeout(
@@ -66,7 +56,7 @@ export class NoteDelivery {
       READ_TIME_LIMIT,
     );
     try {
-      return await board.look(AbortSignal.any([signal, limit.signal]));
+      return await this.board.look(AbortSignal.any([signal, limit.signal]));
     } catch (error) {
       signal.throwIfAborted();
       log.warn('The model continues without the new notes of its board', { error });
@@ -76,16 +66,13 @@ export class NoteDelivery {
     }
   }
 
-  private findChanges(
-    board: StepBoard,
-    content: BoardContent,
-  ): Readonly<Record<'added' | 'withdrawn', readonly PostedNote[]>> {
+  private findChanges(content: BoardContent): Readonly<Record<'added' | 'withdrawn', readonly PostedNote[]>> {
     const now = toView(content);
     const wasShown = this.makeShownCheck(content);
     const added: PostedNote[] = [];
     const withdrawn: PostedNote[] = [];
     for (const [position, note] of content.notes.entries()) {
-      if (this.isOwn(board, note)) continue;
+      if (this.isOwn(note)) continue;
       const counts = isShown(now, position);
       if (counts !== wasShown(note, position)) (counts ? added : withdrawn).push(note);
     }
@@ -109,7 +96,8 @@ export class NoteDelivery {
   }
 
   /** A tool with `compensate` posts as a step below that of its model. */
-  private isOwn({ author }: StepBoard, { step, agent }: PostedNote): boolean {
+  private isOwn({ step, agent }: PostedNote): boolean {
+    const { author } = this.board;
     if (step === author.step) return agent === author.agent;
     const toolAgents = [...(this.conversation.toolSteps?.values() ?? [])];
     return step.startsWith(`${author.step}.`) && toolAgents.some(({ name }) => name === agent);

@@ -35,7 +35,7 @@ import { markWhole, showToolResults, warnOfWholeAnswers, withdrawAnswer } from '
 import { makeHoldTest } from '../loop/find-dropped-call';
 import type { Compaction } from '../loop/compaction';
 import type { Candidate } from '../loop/conversation-options';
-import type { Conversing } from '../loop/transcript';
+import type { WithParts } from '../loop/part-list';
 import {
   MODEL_OBJECTS,
   hasMiddleware,
@@ -113,7 +113,7 @@ export class ModelCalls {
   private readonly attempt: StepAccess['attempt'] | undefined;
 
   constructor(
-    private readonly conversation: Conversing<unknown>,
+    private readonly conversation: WithParts<unknown>,
     private readonly order: ModelOrder,
     private readonly compaction: Pick<Compaction, 'isPossible'>,
   ) {
@@ -142,7 +142,7 @@ export class ModelCalls {
   /** Makes a call that is no step of the conversation, and that its readers do not see. `name` identifies its record. */
   async askAside(name: string, model: LanguageModel, request: Request): Promise<Answer> {
     const { context, attempt, transcript, settings } = this.conversation;
-    const aside: Conversing<unknown> = {
+    const aside: WithParts<unknown> = {
       ...this.conversation,
       transcript: transcript.forAside(name, context),
       tools: new ToolRun(context, attempt),
@@ -156,10 +156,8 @@ export class ModelCalls {
 
   /** 1. Asks one model after the other, until one answers. */
   private async choose(candidates: readonly Candidate[], given: Request): Promise<Answer> {
-    const { context, chatMemory, transcript } = this.conversation;
-    // Middleware may remove the call that has saved a fact.
-    const adapts = chatMemory !== undefined && !candidates.some(({ model }) => hasMiddleware(model));
-    const request = adapts ? await chatMemory.adapt(given, transcript.earlier) : given;
+    const { context, parts } = this.conversation;
+    const request = await parts.adaptRequest(this.conversation, given, candidates);
     const errors: unknown[] = [];
     for (const choice of this.order.list(candidates)) {
       try {
@@ -315,10 +313,8 @@ export class ModelCalls {
 
   /** True if a chat's next answer may go back for unfinished work. A page cannot take back a text that has streamed. */
   private get holdsText(): boolean {
-    const { turn, transcript, tools, check, stream } = this.conversation;
-    if (turn === undefined || !transcript.isKept) return false;
-    if ((tools.counter?.missing ?? 0) > 0) return true;
-    return check !== undefined && stream !== true;
+    const { turn, transcript, parts } = this.conversation;
+    return turn !== undefined && transcript.isKept && parts.holdsText(this.conversation);
   }
 
   /** Prepares the tools for the calls in an answer, whether it is new or recorded. */
@@ -395,7 +391,7 @@ function needsResults({ content }: Answer): boolean {
 
 async function openForConversation(
   model: LanguageModel,
-  { context, stream }: Conversing<unknown>,
+  { context, stream }: WithParts<unknown>,
 ): Promise<ConversationModel> {
   return {
     ...(await openForTask(model, stream, context.task)),

@@ -1,4 +1,4 @@
-/** The parts of a conversation, as a model agent or `generate` puts them together. */
+/** The fields of a conversation, as a model agent or `generate` puts them together. */
 import type { TaskWarning } from '../../core/task/task-warning';
 import type {
   LanguageModel,
@@ -20,8 +20,7 @@ import type { ModelObject } from '../providers/model-object';
 import type { ProviderOptions } from '../providers/provider-options';
 import type { ToolRun } from '../tools/tool-run';
 import type { ToolRights } from '../tools/tool-types';
-import type { ChatMemory } from '../memory/chat-memory';
-import type { StepBoard } from '../../activities/board/step-board';
+import type { CadreError } from '../../core/errors/failures';
 
 /** A model of the agent's list. */
 export interface Candidate {
@@ -56,6 +55,8 @@ export interface Conversation<Value> {
   readonly context: AgentContext;
   readonly attempt: AttemptState;
   readonly tools: ToolRun;
+  /** Present if the model must complete certain calls before it answers. */
+  readonly requiredCalls?: RequiredCalls | undefined;
   /** Present if the model can call other agents. */
   readonly delegation?: Delegation;
   readonly settings: LoopSettings;
@@ -85,10 +86,6 @@ export interface Conversation<Value> {
   readonly turn?: TurnHooks;
   /** Present for a call with `remembers` or `conversation`, which leaves its history for the next one. */
   readonly remembered?: RememberedCalls | undefined;
-  /** Present in a chat whose agent has a memory. */
-  readonly chatMemory?: ChatMemory | undefined;
-  /** Present if the model gets the notes of other steps. */
-  readonly board?: StepBoard | undefined;
   /** True if a function has put marked text into the instructions. */
   readonly hasMarkedInstructions?: boolean;
   /** Paragraphs to add to the instructions. */
@@ -106,6 +103,15 @@ export interface Conversation<Value> {
   readonly read: (answer: Answer, text: string, output?: Output) => Promise<Reading<Value>> | Reading<Value>;
   /** The agent's `check`, bound to its input. */
   check?(this: void, output: Value, work: CheckedWork): unknown;
+}
+
+export interface RequiredCalls {
+  /** The number of calls that are still required. */
+  readonly missing: number;
+  /** The number of completed calls for each tool and delegate. */
+  readonly completed: Readonly<Record<string, number>>;
+  /** Returns the failure of the step, with these counts. */
+  makeFailure(type: 'WorkIncomplete', problem: string): CadreError;
 }
 
 /** The recorded facts about the work behind an answer. */

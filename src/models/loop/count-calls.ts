@@ -1,23 +1,22 @@
 /** Counts the results of a conversation's tool calls, for the report of its step and for the option `calls`. */
 import type { ModelMessage, ToolResultPart } from 'ai';
 import { type CallCount, type CallOutcome, addCounts } from '../../core/delegation/work-report';
-import type { StepTranscript } from './transcript';
+import type { WithParts } from './part-list';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isWriteTool } from '../tools/provider-tools';
 import type { JudgedResult } from './call-log';
-import type { Conversation } from './conversation-options';
 
 /** An MCP server chooses the names of its tools. A name with other characters could imitate a part of the report. */
 const PLAIN_NAME = /^[\w.-]{1,64}$/;
 
 /** Adds the results of a step to the counts. Must run before the transcript takes the step. */
 export function countCalls(
-  { state, hasUncountedCalls }: StepTranscript,
+  conversation: WithParts<unknown>,
   messages: readonly ModelMessage[],
   declared: readonly string[],
-  conversation: Pick<Conversation<unknown>, 'tools' | 'rights' | 'settings' | 'delegation'>,
 ): void {
-  const { tools, delegation } = conversation;
+  const { tools, delegation, parts } = conversation;
+  const { state, hasUncountedCalls } = conversation.transcript;
   if (hasUncountedCalls) state.hasUncountedCalls = true;
   const refusals = tools.takeRefused();
   const judge = ({ toolName, output }: ToolResultPart): CallOutcome => {
@@ -38,9 +37,7 @@ export function countCalls(
   );
   const isDelegate = (name: string): boolean => Object.hasOwn(delegation?.tools ?? {}, name);
   tools.log.add(messages, results, (name) => isDelegate(name) || isWriteTool(conversation, name));
-  // If a deployment has removed the rule, a later one must not find outdated counts.
-  if (tools.counter === undefined) state.tallies = undefined;
-  else tools.counter.finishAnswer(counts);
+  parts.afterTools(conversation, counts);
   if (counts.length > 0) state.calls = addCounts(state.calls ?? [], counts);
 }
 

@@ -11,7 +11,7 @@ import { isWriteTool, ownCalls, readUnfinished } from '../tools/provider-tools';
 import { findDroppedCall, haveCompleted, listHandedTools, listTools } from './find-dropped-call';
 import { CALLS_TO_FINISH, findCutOff } from './last-call';
 import { REPAIRS_MAXIMUM, canRepair, repairText } from './read-answer';
-import type { LoopEnd } from './sdk-loop';
+import type { LoopEnd } from './loop-end';
 import type { Conversing } from './transcript';
 
 export const DROPPED_CALL = 'it was only commentary, or a tool call as text, which does not run';
@@ -95,13 +95,13 @@ export function describeRepair(
 }
 
 function canAskAgain(conversation: Conversing<unknown>, end: LoopEnd): boolean {
-  const { transcript, tools } = conversation;
+  const { transcript, requiredCalls } = conversation;
   const { droppedCalls } = transcript.state;
   // An earlier release has asked for this answer. It may have used it already.
   if (droppedCalls === undefined || transcript.step?.isImported) return false;
   if (droppedCalls >= REPAIRS_MAXIMUM) return false;
   // The option `calls` sends the answer back, with the names of the missing calls.
-  if ((tools.counter?.missing ?? 0) > 0) return false;
+  if ((requiredCalls?.missing ?? 0) > 0) return false;
   const isAcceptedByOutput = end.output !== undefined && end.output.name !== 'text';
   if (isAcceptedByOutput) return false;
   // A chat ends with a cut-off text.

@@ -37,11 +37,11 @@ export function listHandedTools(conversation: Conversing<unknown>): string[] {
 
 /** Returns true if each called tool has had its effect, or may have had it. The text may then only repeat that call. */
 export function haveCompleted(conversation: Conversing<unknown>, called: readonly string[]): boolean {
-  const { transcript, tools } = conversation;
+  const { transcript, tools, requiredCalls } = conversation;
   const { calls = [] } = transcript.state;
   const hasCompleted = (tool: string): boolean => {
-    // The counter also has the calls of a replaced agent.
-    if ((tools.counter?.completed[tool] ?? 0) > 0) return true;
+    // These counts also have the calls of a replaced agent.
+    if ((requiredCalls?.completed[tool] ?? 0) > 0) return true;
     if (listHandedTools(conversation).includes(tool)) return true;
     if (tools.log.calls.some(({ name, lasting }) => name === tool && lasting)) return true;
     return calls.some(({ name, done }) => name === tool && done !== undefined);

@@ -54,7 +54,7 @@ export interface LoopFactory {
   ) => Promise<OpenedLoop>;
 }
 
-interface OpenedLoop
+export interface OpenedLoop
   extends Pick<Conversation<unknown>, 'settings' | 'loop' | 'rights' | 'fallbacks' | 'hasOwnLoop'> {
   /** The MCP servers without an active tool. They were not contacted, so `settings` lacks their tools. */
   readonly inactiveServers?: McpServers;

@@ -9,12 +9,10 @@ import { isRefusal } from '../../core/breaker/refusal';
 import { isCadreError, isHandedBack } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isQuestionFailure } from '../../core/task/questions';
-import { readAhead } from '../../util/read-ahead';
 import type { ModelCalls } from '../call/call-model';
 import { moreOutputTokens } from '../cost/output-tokens';
 import { withFileChecks } from '../file-names/check-files';
 import { mergeProviderOptions } from '../providers/provider-options';
-import type { Steering } from './steering';
 import { ImportedCalls } from '../thread/imported-calls';
 import {
   isPaused,
@@ -31,7 +29,7 @@ import type { AiTool } from '../tools/tool-types';
 import { isSameList } from './changed-messages';
 import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { Answer, Loop, LoopSettings } from './conversation-options';
-import { hideLatestNotes } from '../board/hide-latest-notes';
+import { hideLatestNotes } from './hide-latest-notes';
 import type { HookEvents } from './hook-events';
 import { HookModels } from './hook-models';
 import {
@@ -54,22 +52,19 @@ import { SdkTelemetry } from './sdk-telemetry';
 import { limitByStepCount, readStepCount } from './step-count';
 import { type Prepared, StepHistory, type StepOptions } from './step-history';
 import { ToolSearch } from './tool-search';
-import type { Conversing, StepTranscript } from './transcript';
+import type { WithParts } from './part-list';
+import type { StepTranscript } from './transcript';
 import { countCalls } from './count-calls';
-import { checkProviderRules } from '../rules/provider-rules';
-import type { NoteDelivery } from '../board/note-delivery';
 
 /** AI SDK 6 copies all messages of a run after each step. So Cadre's own loop starts again after this many. */
 const STEPS_PER_RUN = 25;
 
-interface RunParts {
-  readonly conversation: Conversing<unknown>;
+interface RunSetup {
+  readonly conversation: WithParts<unknown>;
   readonly models: ModelCalls;
-  readonly steering: Steering;
   readonly compaction: Compaction;
   readonly events: HookEvents;
   readonly quote: PreparedQuote;
-  readonly notes: NoteDelivery;
   /** The first step, if an earlier attempt has recorded its answer. */
   readonly recorded: OpenStep | undefined;
 }
@@ -93,6 +88,8 @@ export class LoopRun {
   continues = false;
   /** True if the agent's `stopWhen` has ended the run. */
   isStopped = false;
+  /** True if the run has ended because a part added messages for the next call. */
+  hasAddedMessages = false;
   readonly agent: Loop;
   /** These two are set at the first step. */
   isVersion7 = false;
@@ -105,17 +102,15 @@ export class LoopRun {
   private hasChangedMessages = false;
   private hasChangedQuote = false;
   private importedCalls: ImportedCalls | undefined;
-  /** The read of the texts of `task.say` that began when the first tool of this step returned. */
-  private hasNoTexts: Promise<boolean> | undefined;
-  private readonly conversation: Conversing<unknown>;
+  private readonly conversation: WithParts<unknown>;
   private readonly transcript: StepTranscript;
   private readonly listeners: RunListeners;
   private readonly hookModels: HookModels;
   private readonly interruption: Interruption;
   private readonly telemetry: SdkTelemetry;
 
-  constructor(private readonly parts: RunParts) {
-    const { conversation, events, models } = parts;
+  constructor(private readonly setup: RunSetup) {
+    const { conversation, events, models } = setup;
     this.conversation = conversation;
     this.transcript = conversation.transcript;
     this.listeners = new RunListeners(conversation, events, this);
@@ -126,9 +121,6 @@ export class LoopRun {
       reportOnce: (event, listen) => this.listeners.reportInAnswer(event, listen),
       isFailure: (error) => this.isFailure(error),
     });
-    // In a chat, this read goes together with the write of the tool's result. No hook can take time after it.
-    if (conversation.turn && conversation.hasOwnLoop)
-      conversation.tools.onReturn = () => void (this.hasNoTexts ??= readAhead(parts.steering.isEmpty()));
     this.agent = conversation.loop(this.makeSettings());
   }
 
@@ -145,7 +137,7 @@ export class LoopRun {
   async generate(): Promise<Answer> {
     const { prompt, context, callOptions } = this.conversation;
     const stored = await this.transcript.readHead();
-    const head = this.parts.quote.apply(stored) ?? stored;
+    const head = this.setup.quote.apply(stored) ?? stored;
     this.hasChangedQuote = head !== stored;
     const [only] = head;
     const isText = typeof prompt === 'string' && head.length === 1 && typeof only?.content === 'string';
@@ -159,7 +151,7 @@ export class LoopRun {
       await this.interruption.watch(generating);
     } finally {
       context.signal.removeEventListener('abort', close);
-      await Promise.all([this.parts.events.settle(), this.telemetry.close()]);
+      await Promise.all([this.setup.events.settle(), this.telemetry.close()]);
     }
     this.latest = (await generating).steps.at(-1) as Answer;
     this.takeLatest();
@@ -193,7 +185,7 @@ export class LoopRun {
 
   private async prepareCall(options: CallOptions): Promise<CallOptions> {
     const { conversation, transcript } = this;
-    const { models, compaction, recorded } = this.parts;
+    const { models, compaction, recorded } = this.setup;
     const isAnswered = recorded !== undefined || transcript.steps.length > 0;
     const prepared = await prepareCall(conversation, options, this.hookModels, isAnswered);
     const { settings, head } = prepared;
@@ -203,7 +195,10 @@ export class LoopRun {
     const approvals = SdkApprovals.of(settings);
     await recorded?.readRepairs();
     const { offered, resumed, search } = this.openTools(settings, approvals);
-    conversation.tools.counter?.checkReach(Object.keys({ ...offered, ...resumed?.tools }));
+    conversation.parts.checkTools({
+      names: Object.keys({ ...offered, ...resumed?.tools }),
+      declared: settings.tools,
+    });
     const paragraphs = listParagraphs(conversation, offered !== undefined, messages);
     const conditions = [settings.stopWhen ?? []].flat();
     const counts = conditions.map(readStepCount);
@@ -251,11 +246,10 @@ export class LoopRun {
     approvals: SdkApprovals | undefined,
   ): Pick<Call, 'offered' | 'resumed' | 'search'> {
     const { conversation } = this;
-    const { models, recorded } = this.parts;
+    const { models, recorded } = this.setup;
     const { rights, tools: run, delegation, toolSteps } = conversation;
     const { tools = {} } = settings;
     checkToolSteps(toolSteps?.keys() ?? [], conversation.settings, settings);
-    if (run.counter) checkProviderRules(run.agent, run.counter.rules, tools);
     models.describeTool = (name) => describeTool(conversation, tools, approvals, name);
     const search = ToolSearch.of(tools, this);
     const own = mapTools(tools, (tool, name) => ({
@@ -276,7 +270,7 @@ export class LoopRun {
 
   private async prepareStep(step: StepOptions): Promise<Prepared> {
     const { transcript, call, taken } = this;
-    const { models, compaction } = this.parts;
+    const { models, compaction } = this.setup;
     if (taken.steps === 0) {
       this.isVersion7 = 'responseMessages' in step;
       const hasPrepareCall = this.conversation.settings.prepareCall !== undefined;
@@ -298,7 +292,7 @@ export class LoopRun {
       ? undefined
       : { messages, length: transcript.messages.length, isChanged: this.hasChangedMessages };
     // A recorded answer was made with the turns as they are.
-    if (compaction.checkPreparedTurns() && this.parts.recorded === undefined) throw TURNS_TOO_LONG;
+    if (compaction.checkPreparedTurns() && this.setup.recorded === undefined) throw TURNS_TOO_LONG;
     if (call.search !== undefined) {
       const active = prepared.activeTools ?? call.settings.activeTools ?? Object.keys(call.offered ?? {});
       const toolsContext: unknown = Reflect.get({ ...step, ...prepared }, 'toolsContext');
@@ -316,7 +310,7 @@ export class LoopRun {
     const { conversation, hookModels, history } = this;
     const { settings, paragraphs } = this.call;
     if (settings.prepareStep === undefined) return {};
-    const answered = history.first + (this.parts.recorded === undefined ? 0 : 1);
+    const answered = history.first + (this.setup.recorded === undefined ? 0 : 1);
     const hook = async (options: StepOptions, name = String(options.stepNumber)): Promise<Prepared> => {
       const caller = { name, isAnswered: options.stepNumber < answered };
       const said = await hookModels.runHook(caller, () => settings.prepareStep?.(options));
@@ -325,7 +319,7 @@ export class LoopRun {
     };
     const importedCalls = (this.importedCalls ??= new ImportedCalls(this.transcript.exchanges));
     const given: LanguageModel = await hookModels.open(settings.model);
-    await this.parts.quote.check(async (messages, exchanges) => {
+    await this.setup.quote.check(async (messages, exchanges) => {
       const options = {
         ...step,
         model: given,
@@ -343,7 +337,7 @@ export class LoopRun {
     const own = this.isVersion7 ? instructions : system;
     return {
       ...said,
-      ...(model !== undefined && { model: await this.parts.models.wrap(hookModels.unwrap(model)) }),
+      ...(model !== undefined && { model: await this.setup.models.wrap(hookModels.unwrap(model)) }),
       ...(own !== undefined && this.setInstructions(withMissingParagraphs(own, paragraphs))),
     };
   }
@@ -351,7 +345,7 @@ export class LoopRun {
   /** Returns the changes for a call in which the model must answer. */
   private endTools(said: Prepared): Prepared {
     const { transcript, taken } = this;
-    const { recorded } = this.parts;
+    const { recorded } = this.setup;
     const { offered, settings, paragraphs } = this.call;
     const { state, context } = transcript;
     const reason = lastCallReason(state, offered !== undefined);
@@ -392,34 +386,34 @@ export class LoopRun {
 
   private async mustStop(step: Answer): Promise<boolean> {
     const { transcript, conversation, history } = this;
-    const { steering, compaction, recorded } = this.parts;
+    const { compaction, recorded } = this.setup;
+    const { parts } = conversation;
     const { stepCount = Infinity, stops, resumed } = this.call;
     const { state } = transcript;
     conversation.tools.throwIfEnded();
     this.latest = step;
     this.takeLatest();
-    conversation.tools.counter?.checkReach(Object.keys(this.call.offered ?? {}));
+    parts.checkTools({ names: Object.keys(this.call.offered ?? {}) });
     if (conversation.delegation?.handsOver || listApprovals(step).length > 0) return true;
     // The SDK would ask the provider to run a call that was cut off.
     if (step.finishReason === 'length' && state.unfinished && ownCalls(step).length === 0) return true;
     const steps = stops.length === 0 ? [] : await history.readSteps();
     const results = await Promise.all(stops.map(async (stop) => stop({ steps })));
     this.isStopped = history.length >= stepCount || results.some(Boolean);
-    const isEmpty = step.toolCalls.length === 1 && (await this.hasNoTexts) === true;
-    this.hasNoTexts = undefined;
-    const isSteered = state.unfinished === undefined && (await steering.check({ isEmpty }));
-    if (isSteered || state.left <= 0 || this.isStopped) return true;
+    const isInterrupted = await parts.interrupts(conversation, { kind: 'step', step });
+    if (isInterrupted || state.left <= 0 || this.isStopped) return true;
     // An answer without tools could not make the missing calls.
     if (this.missingCalls > 0 && lastCallReason(state, true) !== undefined) return true;
     const isLong =
       conversation.hasOwnLoop === true && this.taken.steps >= STEPS_PER_RUN && state.unfinished === undefined;
     const isResumed = resumed?.hasRemoved === true || recorded?.isImported === true;
     const startsAgain = compaction.isDue || isResumed || isLong;
-    return (this.continues = startsAgain || (await this.parts.notes.betweenSteps()));
+    if (!startsAgain) this.hasAddedMessages = await parts.beforeCall(conversation);
+    return (this.continues = startsAgain || this.hasAddedMessages);
   }
 
   private get missingCalls(): number {
-    return this.conversation.tools.counter?.missing ?? 0;
+    return this.conversation.requiredCalls?.missing ?? 0;
   }
 
   /** Adds the step that has ended last to the transcript, unless it is there. */
@@ -433,11 +427,11 @@ export class LoopRun {
     taken.messages += messages.length;
     const declared = Object.keys({ ...this.call.offered, ...this.call.resumed?.tools });
     const missingBefore = this.missingCalls;
-    countCalls(transcript, messages, declared, this.conversation);
+    countCalls(this.conversation, messages, declared);
     state.cutOff = trackCutOff(state, step);
     state.left -= 1;
     state.answers += 1;
-    // Equal calls are no loop while the option `calls` requires them.
+    // Equal calls are no loop while they are required.
     state.same = countSame(this.missingCalls < missingBefore ? undefined : state.same, step);
     state.unfinished = readUnfinished(step);
     state.toolsEnded = undefined;
@@ -450,14 +444,14 @@ export class LoopRun {
     transcript.finishStep(messages, forHooks);
     if (forHooks) this.history.add(step);
     const { inputTokens = 0, outputTokens = 0 } = step.usage;
-    const { compaction, models } = this.parts;
+    const { compaction, models } = this.setup;
     compaction.noteStep(models.latest, inputTokens + outputTokens, messages.slice(1), step.providerMetadata);
   }
 
   /** The AI SDK answers cut-off tool calls with errors, and continues. The same limit would cut them off again. */
   private noteCutCalls(step: Answer): void {
     const { state } = this.transcript;
-    const { isLimitFixed, outputTokens } = this.parts.models;
+    const { isLimitFixed, outputTokens } = this.setup.models;
     const calls = ownCalls(step);
     const isCut = step.finishReason === 'length' && calls.length > 0 && calls.every(({ invalid }) => invalid);
     if (!isCut) state.brokenAnswers = undefined;

@@ -5,82 +5,56 @@
  * 2. Every run starts in the same way, whether it follows a crash, a wait or a summary. See `loop-run.ts`.
  * 3. The AI SDK does not retry. A failed call ends the attempt.
  */
-import type { OutputInterface as Output, ToolChoiceViolationError } from 'ai';
+import type { ToolChoiceViolationError } from 'ai';
 import type { ModelCalls } from '../call/call-model';
 import { isOverflow } from '../call/context-overflow';
 import { isUnparsable } from '../call/model-failure';
-import type { Steering } from './steering';
 import type { RefusedContent } from '../thread/refused-content';
 import { type Compaction, TURNS_TOO_LONG } from './compaction';
-import type { Answer } from './conversation-options';
+import type { UnfinishedWork } from './agent-part';
 import { HookEvents } from './hook-events';
+import type { LoopEnd } from './loop-end';
 import { LoopRun } from './loop-run';
 import { PreparedQuote, QUOTE_CHANGED } from './prepared-quote';
 import { canRepair, describeWrites, invalidAnswerError } from './read-answer';
-import type { Conversing } from './transcript';
-import type { StopReason } from '../../core/thread/stop-reason';
+import type { WithParts } from './part-list';
 import { addCounts } from '../../core/delegation/work-report';
 import { withdrawAnswer } from '../streams/live-answers';
-import {
-  type UnfinishedWork,
-  findEndlessChoice,
-  readMissedChoice,
-  requestMoreWork,
-} from '../rules/unfinished-work';
+import { findEndlessChoice, readMissedChoice, requestMoreWork } from './unfinished-work';
 import { isWriteTool } from '../tools/provider-tools';
-import { NoteDelivery } from '../board/note-delivery';
+
+export type { AnswerEnding, LoopEnd } from './loop-end';
 
 const UNPARSABLE_REPAIR =
   'The server could not parse your last answer, so none of it was used. Try again, and write each tool call in the exact format, with valid JSON.';
 
-export interface LoopEnd {
-  readonly answer: Answer;
-  /** True if the agent's `stopWhen` has ended the loop. */
-  readonly isStopped: boolean;
-  /** Number of steps that a step count in `stopWhen` still allows. */
-  readonly stepsBeforeStop: number;
-  /** True if the agent, a hook or middleware has set the output limit of the answer. */
-  readonly isLimitFixed: boolean;
-  /** The setting `output`, as `prepareCall` has left it. */
-  readonly output: Output | undefined;
-}
-
-/** Decides whether a conversation may end without a complete final text. */
-export interface AnswerEnding {
-  /** The reason why the accepted answer has no complete final text. */
-  reason: StopReason | undefined;
-  /** Returns undefined if the answer must have a usable text. */
-  findReason(end: LoopEnd, text: string): StopReason | undefined;
-}
-
 export class SdkLoop {
   private readonly events: HookEvents;
   private readonly quote: PreparedQuote;
-  private readonly notes: NoteDelivery;
+  /** True if the last run has ended because a part added messages for the next call. */
+  private hasAddedMessages = false;
 
   constructor(
-    private readonly conversation: Conversing<unknown>,
+    private readonly conversation: WithParts<unknown>,
     private readonly models: ModelCalls,
-    private readonly steering: Steering,
     private readonly compaction: Compaction,
     private readonly refused: RefusedContent,
   ) {
     this.events = new HookEvents(conversation);
     this.quote = new PreparedQuote(conversation);
-    this.notes = new NoteDelivery(conversation);
   }
 
   /** Returns when the model has no more calls, or the loop must stop. */
   async ask(): Promise<LoopEnd> {
-    const { conversation, models, steering, compaction, events, quote, notes } = this;
+    const { conversation, models, compaction, events, quote } = this;
     events.open();
     for (;;) {
       if (await compaction.runIfDue()) models.forgetShortening();
       const recorded = await conversation.transcript.readRecordedStep();
-      await notes.beforeRun();
-      const run = new LoopRun({ conversation, models, steering, compaction, events, quote, notes, recorded });
+      if (!this.hasAddedMessages) await conversation.parts.beforeCall(conversation);
+      const run = new LoopRun({ conversation, models, compaction, events, quote, recorded });
       try {
-        const answer = await run.generate();
+        const answer = await run.generate().finally(() => (this.hasAddedMessages = run.hasAddedMessages));
         if (run.continues) continue;
         return {
           answer,

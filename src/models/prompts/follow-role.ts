@@ -3,10 +3,10 @@ import type { Role } from '../../activities/election/role';
 import { failureInfo } from '../../core/errors/failure-info';
 import { BROKEN_RULE, ROLE_RULES } from '../../core/prompts/role-texts';
 import { canRepair } from '../loop/read-answer';
-import type { Conversing } from '../loop/transcript';
+import type { WithParts } from '../loop/part-list';
 import { readSupplied, wording } from '../../util/wording';
 
-type Opened<Value> = Omit<Conversing<Value>, 'prompt'>;
+type Opened<Value> = Omit<WithParts<Value>, 'prompt'>;
 
 export function followRole<Value>(conversation: Opened<Value>, role: Role): Opened<Value> {
   const { settings, system, transcript } = conversation;

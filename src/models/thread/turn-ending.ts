@@ -3,7 +3,7 @@ import type { ModelMessage } from 'ai';
 import type { StopReason } from '../../core/thread/stop-reason';
 import type { Answer } from '../loop/conversation-options';
 import { isCutText } from '../loop/read-answer';
-import type { AnswerEnding, LoopEnd } from '../loop/sdk-loop';
+import type { AnswerEnding, LoopEnd } from '../loop/loop-end';
 import type { Conversing } from '../loop/transcript';
 import { isSuccess, ownCalls, withoutOpenCalls } from '../tools/provider-tools';
 import { fixedWording } from '../../util/wording';

@@ -26,10 +26,10 @@ import { withHandedFiles } from '../delegation/handed-conversation';
 import { buildPrompt, markUserTexts, toMessages } from '../prompts/prompt';
 import { modelName } from '../providers/model-object';
 import { type MessageFunction, PromptFunctions } from '../prompts/prompt-functions';
-import type { Conversing } from '../loop/transcript';
+import type { WithParts } from '../loop/part-list';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { TurnHooks } from '../loop/conversation-options';
-import type { AnswerEnding } from '../loop/sdk-loop';
+import type { AnswerEnding } from '../loop/loop-end';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import { adoptFiles } from '../../storage/store-file';
 import { ImportedPrompts } from './imported-prompts';
@@ -46,7 +46,7 @@ interface Speaker<Input> {
   readonly prompt?: MessageFunction<Input>;
 }
 
-type Unprompted<Value> = Omit<Conversing<Value>, 'prompt'>;
+type Unprompted<Value> = Omit<WithParts<Value>, 'prompt'>;
 
 /** Names the reply that an agent leaves for the next one, which knows only the step of its caller. */
 const HANDOFF = 'handoff';
@@ -161,7 +161,7 @@ export class Turn<Input> {
         }),
       readSummarised: () => records.summarised.read(),
     };
-    const conversation: Conversing<Value> = {
+    const conversation: WithParts<Value> = {
       ...given,
       prompt,
       turn,

@@ -24,11 +24,10 @@ import { FILE_TOOLS, type VersionTool } from './file-tools';
 import { SHELL_TOOL, type WorkspaceSettings } from './options';
 import { checkJustBash, justBash } from './sandboxes/just-bash';
 import { Shell, isRefusal } from './shell';
-import type { Conversation } from '../loop/conversation-options';
 import { IgnoreRules } from '../../storage/folder/ignore-rules';
 import { digest } from '../../util/digest';
 import { oneLine } from '../../core/text/one-line';
-import { addTools } from '../tools/add-tools';
+import type { AnyTools } from '../tools/model-tools';
 import { wording } from '../../util/wording';
 
 const COMMAND = z.object({ command: z.string().min(1) });
@@ -86,13 +85,12 @@ export class Workspace implements ToolWorkspace {
     return new Workspace(settings, context, given ?? (await storeEmpty(context)));
   }
 
-  /** Returns the parts of a conversation with the tools of the workspace. */
-  addTools<Parts extends Pick<Conversation<unknown>, 'settings' | 'rights'>>(parts: Parts): Parts {
+  makeTools(): AnyTools {
     const tools = Object.entries(this.ownTools).map(([name, { description, input, rights, run }]) => {
       const onVersion = (given: unknown): Promise<WorkspaceResult> => this.runTool(run, given);
       return [name, { ...rights, description, input, run: onVersion }] as const;
     });
-    return addTools(parts, Object.fromEntries(tools), 'the workspace');
+    return Object.fromEntries(tools);
   }
 
   /** Returns the output of the step. `isHanded`: true if another agent has given the answer. */

@@ -1,0 +1,19 @@
+import type { ToolSet } from 'ai';
+import { valueAt } from '../../core/values/json';
+import { readChecked } from '../checked-agent';
+import { isReadingTool, providerToolNames } from '../tools/provider-tools';
+
+/** Returns true for an agent in code with `effect: 'read'`, and a model agent whose tools and delegates only read. */
+export function isReadOnly(agent: object): boolean {
+  const checked = readChecked(agent);
+  if (checked === undefined) return Reflect.get(agent, 'effect') === 'read';
+  const { definition, delegates, per, space } = checked;
+  if (per !== undefined || space !== undefined || Reflect.get(definition, 'mcp') !== undefined) return false;
+  const rights = ('agent' in definition ? definition.rights : definition.tools) ?? {};
+  const tools = 'agent' in definition ? ((definition.agent.tools ?? {}) as ToolSet) : {};
+  return (
+    providerToolNames(tools).every((name) => isReadingTool(tools[name]) || Object.hasOwn(rights, name)) &&
+    Object.values(rights).every((tool) => valueAt(tool, ['effect']) === 'read') &&
+    [...delegates.values()].every((delegate) => isReadOnly(delegate.agent))
+  );
+}

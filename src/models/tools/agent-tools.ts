@@ -1,0 +1,73 @@
+/** Collects the tools of a model agent for one attempt: its own, those of its MCP servers, and those of its parts. */
+import { CadreError } from '../../core/errors/failures';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { Delegates } from '../delegation/delegates';
+import { isReadOnly } from '../delegation/is-read-only';
+import type { AgentPart, PartTools } from '../loop/agent-part';
+import type { Conversation } from '../loop/conversation-options';
+import type { OpenedLoop } from '../loop/loop-factory';
+import { listServerTools } from '../mcp/active-servers';
+import type { PartSetup } from '../part-setup';
+import { checkActiveTools, keepActiveTools } from './active-tools';
+import { toAiTool } from './model-tools';
+import { isWriteTool } from './provider-tools';
+import { ADDED_TOOL } from './tool-output';
+
+type LoopFields = Omit<OpenedLoop, 'inactiveServers'> & Required<Pick<Conversation<unknown>, 'toolSteps'>>;
+
+export interface AgentTools {
+  /** The fields for the conversation. Its `settings` have only the active tools. */
+  readonly loop: LoopFields;
+  readonly activeDelegates: Delegates;
+  /** The names of all tools, including those that `prepare` has left out. */
+  readonly declaredNames: readonly string[];
+  readonly inactiveServers: NonNullable<OpenedLoop['inactiveServers']>;
+  /** Returns true for a write tool, and for a delegate that can write. */
+  readonly mayWrite: (name: string) => boolean;
+}
+
+/** Throws ConfigInvalid if a name is taken, or if `activeTools` of `prepare` has an unknown one. */
+export function collectTools<Input, Output>(
+  { agent: { definition, factory, delegates }, prepared: { activeTools } }: PartSetup<Input, Output>,
+  { inactiveServers = {}, ...own }: OpenedLoop,
+  parts: readonly (AgentPart | undefined)[],
+): AgentTools {
+  const added = parts.flatMap((part) => part?.tools ?? []);
+  const declared = added.reduce(addTools, { ...own, toolSteps: factory.toolSteps });
+  const declaredNames = Object.keys(declared.settings.tools ?? {});
+  const known = [...declaredNames, ...listServerTools(inactiveServers, []), ...delegates.keys()];
+  if (activeTools) checkActiveTools(definition.name, activeTools, known);
+  // The list of `prepare` replaces that of a ToolLoopAgent.
+  const { activeTools: _replaced, ...withoutList } = declared.settings;
+  const loop = activeTools ? { ...declared, settings: keepActiveTools(withoutList, activeTools) } : declared;
+  const activeDelegates = new Map([...delegates].filter(([tool]) => activeTools?.includes(tool) ?? true));
+  const mayWrite = (tool: string): boolean => {
+    const delegate = delegates.get(tool);
+    if (delegate === undefined) return isWriteTool(loop, tool);
+    return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
+  };
+  return { loop, activeDelegates, declaredNames, inactiveServers, mayWrite };
+}
+
+function addTools(loop: LoopFields, { owner, byName, steps }: PartTools): LoopFields {
+  const { settings } = loop;
+  const isAdded = (tool: string): boolean => Object.hasOwn(byName, tool);
+  // The tools of MCP servers are not known before.
+  const taken = Object.keys(settings.tools ?? {}).find(isAdded);
+  if (taken !== undefined)
+    throw new CadreError('ConfigInvalid', `The tool ${taken} has the name of a tool of ${owner}: rename it`);
+  const activeTools = settings.activeTools?.concat(Object.keys(byName));
+  const added = Object.entries(byName).map(
+    ([name, tool]) => [name, { ...toAiTool(tool), [ADDED_TOOL]: true }] as const,
+  );
+  return {
+    ...loop,
+    settings: {
+      ...settings,
+      ...omitUndefined({ activeTools }),
+      tools: { ...settings.tools, ...Object.fromEntries(added) },
+    },
+    rights: (tool) => (isAdded(tool) ? byName[tool] : undefined) ?? loop.rights(tool),
+    toolSteps: steps ? new Map([...loop.toolSteps, ...steps]) : loop.toolSteps,
+  };
+}
