@@ -1556,7 +1556,7 @@ const EFFECTS = [
   },
   {
     title: 'no answer counts before min is met',
-    file: 'src/models/rules/unfinished-work.ts',
+    file: 'src/models/rules/rules-part.ts',
     text: 'counter.missing === 0',
     replacement: 'counter.missing >= 0',
     test: { file: 'test/models/rules/call-rules.test.ts', title: 'fails and undoes the step: %s' },
