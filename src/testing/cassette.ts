@@ -24,6 +24,7 @@ import {
 } from './cassette/exchange';
 import { forward } from './cassette/forward';
 import { secretsIn, withoutSecrets } from './cassette/secrets';
+import { replayRecoveryCheck } from './cassette/unrecorded-recovery';
 import { type Nearest, Tape } from './cassette/tape';
 import { addressOf, listen, writePiece } from './loopback';
 import { omitUndefined } from '../core/values/omit-undefined';
@@ -190,7 +191,9 @@ export class Cassette {
     const access = this.access[request.provider];
     const onlyReplays = this.mode === 'replay' || this.mode === 'upgrade';
     const canRecord = !onlyReplays && !('missing' in access);
-    const reply = canRecord ? this.tape.takeEqual(request) : this.tape.take(request);
+    const reply = canRecord
+      ? this.tape.takeEqual(request)
+      : (replayRecoveryCheck(this.tape, request) ?? this.tape.take(request));
     if (reply !== undefined) return play(response, reply);
     if (onlyReplays) {
       const older = refuseNewerFormat(this.tape, request);

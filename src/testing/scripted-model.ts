@@ -4,6 +4,7 @@
  *
  * 1. API keys are checked but never stored. Scripts do not see them.
  * 2. A call is added to `calls` before its script runs, in order of arrival.
+ * 3. A recovery check does not reach the script, and changes no number of a call.
  */
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -11,14 +12,12 @@ import { buffer } from 'node:stream/consumers';
 import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { inputInvalid } from '../core/errors/failures';
 import { assertNever, isRecord } from '../core/values/json';
+import { isRecoveryCheck } from '../models/rules/recovery-question';
 import { digest } from '../util/digest';
 import { addressOf, listen, writePiece } from './loopback';
-import { anthropicBody, anthropicError, anthropicEvents, parseAnthropic } from './scripted-model/anthropic';
 import { ContextWindow } from './scripted-model/context-window';
 import { imitateModel } from './scripted-model/imitate';
-import { openaiBody, openaiError, openaiEvents, parseOpenai } from './scripted-model/openai';
 import { PromptCache } from './scripted-model/prompt-cache';
-import { parseResponses, responsesBody, responsesEvents } from './scripted-model/responses';
 import {
   type Cut,
   type Script,
@@ -27,16 +26,11 @@ import {
   type WholeAnswer,
   wholeAnswer,
 } from './scripted-model/reply';
-import {
-  BadRequest,
-  type ParsedRequest,
-  type ScriptedRequest,
-  type WireFormat,
-  checkToolResults,
-} from './scripted-model/request';
+import { BadRequest, type ScriptedRequest, checkToolResults } from './scripted-model/request';
 import type { BoundThinking } from './scripted-model/strict/bound-thinking';
 import { checkStrictly } from './scripted-model/strict/check-strictly';
 import { checkItems } from './scripted-model/strict/history-rules';
+import { type Wire, findWire } from './scripted-model/wires';
 
 export type {
   Cut,
@@ -77,6 +71,14 @@ export interface ScriptedModelOptions {
    * gets the others. Default false.
    */
   readonly dropsMessages?: boolean;
+  /**
+   * Answers the recovery check, in which Cadre asks whether later calls have replaced the failed writes of an agent.
+   * The main script does not get that request. Default: answers yes.
+   *
+   * @example
+   * recovery: () => 'no'
+   */
+  readonly recovery?: Script;
 }
 
 /** A call that reached the server. Times are in ms since 1970. */
@@ -95,42 +97,6 @@ export interface ScriptedCall {
   endedAt?: number;
 }
 
-interface Wire {
-  readonly format: WireFormat;
-  readonly path: string;
-  readonly parse: (body: Readonly<Record<string, unknown>>) => ParsedRequest;
-  readonly body: (answer: WholeAnswer, body: Readonly<Record<string, unknown>>) => string;
-  readonly events: (answer: WholeAnswer, body: Readonly<Record<string, unknown>>) => string[];
-  readonly error: (status: number, message: string) => string;
-}
-
-const WIRES: readonly Wire[] = [
-  {
-    format: 'openai',
-    path: '/responses',
-    parse: parseResponses,
-    body: responsesBody,
-    events: responsesEvents,
-    error: openaiError,
-  },
-  {
-    format: 'openai',
-    path: '/chat/completions',
-    parse: parseOpenai,
-    body: openaiBody,
-    events: openaiEvents,
-    error: openaiError,
-  },
-  {
-    format: 'anthropic',
-    path: '/messages',
-    parse: parseAnthropic,
-    body: anthropicBody,
-    events: anthropicEvents,
-    error: anthropicError,
-  },
-];
-
 /** A request that passed all checks. */
 interface Accepted {
   readonly request: ScriptedRequest;
@@ -144,6 +110,8 @@ interface Accepted {
 export class ScriptedModel {
   /** Calls in order of arrival. Requests that were refused before the script ran are not included. */
   readonly calls: ScriptedCall[] = [];
+  /** The calls that the option `recovery` has answered. They are not in `calls`. */
+  readonly recoveryChecks: ScriptedCall[] = [];
   private readonly cache = new PromptCache();
   /** Hashes of the API keys, by the number of the call. */
   private readonly accounts = new Map<number, string>();
@@ -151,6 +119,7 @@ export class ScriptedModel {
   private constructor(
     private readonly server: Server,
     private script: Script,
+    private readonly recovery: Script,
     private readonly key: string | undefined,
     private readonly strict: boolean,
     private readonly window: ContextWindow | undefined,
@@ -166,13 +135,20 @@ export class ScriptedModel {
 
   static async start(
     script: Script,
-    { key, port, strict = false, contextWindow, dropsMessages = false }: ScriptedModelOptions = {},
+    {
+      key,
+      port,
+      strict = false,
+      contextWindow,
+      dropsMessages = false,
+      recovery = () => 'yes',
+    }: ScriptedModelOptions = {},
   ): Promise<ScriptedModel> {
     const hasWindow = contextWindow !== undefined || dropsMessages;
     if (hasWindow && !(Number.isInteger(contextWindow) && Number(contextWindow) > 0))
       throw inputInvalid('`contextWindow`', 'a number of tokens', contextWindow);
     const window = contextWindow === undefined ? undefined : new ContextWindow(contextWindow, dropsMessages);
-    return new ScriptedModel(await listen(port), script, key, strict, window);
+    return new ScriptedModel(await listen(port), script, recovery, key, strict, window);
   }
 
   /**
@@ -182,9 +158,13 @@ export class ScriptedModel {
    * @example
    * modelAgent({ ...options, model: ScriptedModel.imitate('openai/gpt-6-luna', () => 'Hello') });
    */
-  static imitate(model: string, script: Script): LanguageModelV3 {
+  static imitate(
+    model: string,
+    script: Script,
+    options: Pick<ScriptedModelOptions, 'recovery'> = {},
+  ): LanguageModelV3 {
     return imitateModel(model, async () => {
-      const { server, url } = await ScriptedModel.start(script, { strict: true });
+      const { server, url } = await ScriptedModel.start(script, { ...options, strict: true });
       server.unref().on('connection', (socket) => socket.unref());
       return url;
     });
@@ -197,7 +177,7 @@ export class ScriptedModel {
 
   /** Number of calls in progress. */
   get inFlight(): number {
-    return this.calls.filter(({ endedAt }) => endedAt === undefined).length;
+    return [...this.calls, ...this.recoveryChecks].filter(({ endedAt }) => endedAt === undefined).length;
   }
 
   /** Replaces the script. Calls in progress keep the old one. */
@@ -220,7 +200,7 @@ export class ScriptedModel {
     const path = url.split('?')[0] ?? '';
     const description = this.window?.describe(path);
     if (description !== undefined) return sendJson(response, 200, JSON.stringify(description));
-    const wire = WIRES.find((one) => path.endsWith(one.path));
+    const wire = findWire(path);
     if (wire === undefined) return sendJson(response, 404, '{"error":{"message":"Not found"}}');
     const accepted = this.read(wire, headers, sent);
     if (accepted instanceof BadRequest) {
@@ -284,7 +264,7 @@ export class ScriptedModel {
       at: Date.now(),
       answered: false,
     };
-    this.calls.push(call);
+    (isRecoveryCheck(request.system) ? this.recoveryChecks : this.calls).push(call);
     this.accounts.set(request.call, accountOf(headers));
     response.once('finish', () => (call.answered = true));
     response.once('close', () => (call.endedAt = Date.now()));
@@ -294,7 +274,7 @@ export class ScriptedModel {
   /** Runs the script. If it throws, returns an error reply with status 400. */
   private async ask({ request }: ScriptedCall): Promise<ScriptedReply> {
     try {
-      return await this.script(request);
+      return await (isRecoveryCheck(request.system) ? this.recovery : this.script)(request);
     } catch (error) {
       return {
         kind: 'error',
