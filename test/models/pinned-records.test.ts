@@ -228,7 +228,9 @@ test.each(['own', 'wrapped'])('the requests and records of the agent "%s" stay t
     'The check refuses this answer.',
     'Booked.',
   ];
-  turn = client.thread(agent, { agent, context: { user: agent } }).send('Book my trip.', { id: 'first' });
+  // A type test declares another type for `user`.
+  const context = { user: agent } as never;
+  turn = client.thread(agent, { agent, context }).send('Book my trip.', { id: 'first' });
   const task = await turn;
 
   await until(async () => (await task.describe()).state.phase.kind === 'awaitingAnswer', WAIT);
