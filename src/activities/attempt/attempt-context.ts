@@ -51,7 +51,13 @@ export function makeAttemptContext(
   const tracked = <Result>(work: () => Promise<Result>): Promise<Result> =>
     delegation?.uninterrupted(work) ?? work();
   const calls: RecordedCalls = {
-    run: (call) => tracked(() => records.calls.run(observedCall(call))),
+    run: (call) =>
+      records.running.track(call.name, (markNested) => {
+        const observed = observedCall(call);
+        return tracked(() =>
+          records.calls.run({ ...observed, run: markNested(observed.run.bind(observed)) }),
+        );
+      }),
     ...(scope.rowCalls?.isSteerable === false ? {} : { progress: () => records.calls.progress() }),
   };
   const board =
@@ -85,12 +91,14 @@ export function makeAttemptContext(
     checkpoint: (value) => heartbeat.checkpoint(value),
     heartbeat: () => heartbeat.send(),
     stream: partWriter?.stream ?? (() => undefined),
-    once: (name, run, options) => {
-      const once = records.openOnce(attempt.context.ask);
-      const exit = records.gate.enter();
-      const effect = () => once(name, run, options);
-      return tracked(() => (worker.note?.runEffect(effect) ?? effect()).finally(exit));
-    },
+    once: (name, run, options) =>
+      records.running.track(name, (markNested) => {
+        const once = records.openOnce(attempt.context.ask);
+        const exit = records.gate.enter();
+        // `once` reports a `run` that is no function.
+        const effect = () => once(name, typeof run === 'function' ? markNested(run) : run, options);
+        return tracked(() => (worker.note?.runEffect(effect) ?? effect()).finally(exit));
+      }),
     calls,
     ...bind(() => attempt.context),
     call: delegation?.call ?? (start.ballot ? refuseVotersCall : refuseCall),

@@ -16,6 +16,7 @@ import { CallGate } from './call-gate';
 import type { HandBack } from './hand-back';
 import { RecordCheck } from './record-check';
 import { makeRepeatCheck } from './replaced-work';
+import { RunningCalls } from './running-calls';
 import { teamOf } from './scope';
 import { ChangeRecorder } from '../crdt/callback-changes';
 
@@ -24,6 +25,7 @@ export class AttemptRecords {
   hasRecorded = false;
   /** Undefined until {@link calls} is used. */
   madeCalls: AttemptCalls | undefined;
+  readonly running = new RunningCalls();
   private madeOnce: Once | undefined;
   private madeRecorder: ChangeRecorder | undefined;
   private madeCheck: RecordCheck | undefined;
@@ -63,7 +65,8 @@ export class AttemptRecords {
       log: scope.log,
       heartbeat,
       mustLeave: () => this.handBack.mustLeave(this.hasRecorded),
-      hasFailed: () => this.hasFailed,
+      // A running call may finish its work.
+      hasFailed: () => this.hasFailed && !this.running.isInsideCall,
       handBack: () => this.handBack.leaveWorker(),
       onWait: () => clock.noteWait(),
     }));
@@ -72,6 +75,18 @@ export class AttemptRecords {
   /** Leaves the records of an unfinished conversation to the next attempt on this worker. */
   keepInCache(): void {
     this.madeCalls?.keepInCache();
+  }
+
+  /** Returns the outcome of the agent's work when its recorded calls and effects have ended. */
+  async waitForCalls<Output>(acting: Promise<Output>): Promise<Output> {
+    try {
+      return await acting;
+    } catch (error) {
+      this.refuseWrites();
+      throw error;
+    } finally {
+      await this.running.close();
+    }
   }
 
   /** Lets no further write begin, because the attempt has failed. */

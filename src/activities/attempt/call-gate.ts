@@ -79,7 +79,7 @@ export class CallGate {
   private async waitForConfirmation(): Promise<void> {
     const { signal, heartbeat, log } = this.options;
     for (let failures = 1; !signal.aborted; failures += 1) {
-      // The agent has ended without awaiting this write. Temporal answers no more heartbeats.
+      // Temporal answers no more heartbeats after the end of the attempt.
       if (heartbeat.isStopped) return;
       try {
         return await heartbeat.confirm();

@@ -132,7 +132,7 @@ async function runAttempt<Output, Result>(
       !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || attempt.records.isUsed);
   const isUndoable = agent.compensate !== undefined || start.undoable === true;
   const act = async (): Promise<Output> => {
-    const output = await work.act(attempt, onStart);
+    const output = await attempt.records.waitForCalls(work.act(attempt, onStart));
     // The task does not wait for an attempt that has timed out or was cancelled, and may have undone its step.
     const isLate = isUndoable && envelope.kind === 'act' && (scope.signal.aborted || attempt.timeLeft <= 0);
     if (isLate) await warnIfUndone(scope, actionKey(envelope), dependencies.ledger);
