@@ -6,7 +6,6 @@ import {
   DEFAULT_CADRE,
   SAGA_WORKFLOW,
   TASK_WORKFLOW,
-  newTaskId,
   taskQueue,
   validName,
   validTaskId,
@@ -15,6 +14,7 @@ import type { CostKey } from '../core/budget/cost';
 import type { LockState } from '../core/saga/lock';
 import { oneLine } from '../core/text/one-line';
 import { type SagaInput, parseSagaInput } from '../core/saga/saga-input';
+import { type TaskTitle, ID_STYLES, ID_SUFFIX_LENGTH, newTaskId } from '../core/naming/task-id';
 import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
 import type { InputOfTask, ResultOfTask, TypedTask } from '../core/team/typed-task';
 import type { ArtifactStore } from '../storage/artifact-store';
@@ -92,8 +92,11 @@ import { UserKnowledge } from '../client/crdt/user-knowledge';
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */
   readonly cadre?: string;
-  /** `opaque`: ids of new tasks contain no words of the goal. Default `slug`, or `opaque` with encryption. */
-  readonly ids?: 'slug' | 'opaque';
+  /**
+   * The start of generated task ids, before 16 random hex digits. `name`: the task's name. `opaque`: `task`. `slug`: words
+   * of the goal or the input, which then reach traces and idempotency keys. Default `name`, or `opaque` with encryption.
+   */
+  readonly ids?: 'name' | 'slug' | 'opaque';
   /**
    * Artifact store. Must be the same as the workers' store. Default: the store in `CADRE_ARTIFACTS`,
    * otherwise files in the data folder.
@@ -105,7 +108,7 @@ export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions 
 
 /** Options for starting a task. */
 export interface StartOptions extends TaskScope {
-  /** Id of the task. Default: derived from the goal. */
+  /** Id of the task. Default: the task's name and 16 random hex digits. */
   readonly id?: string;
   /**
    * For worker versioning. True: the running task moves to each new current version, whose code must be able
@@ -133,7 +136,7 @@ export class CadreClient {
   /** The Temporal client, with the converters, interceptors, plugins and encryption of the options. */
   readonly temporal: Client;
   readonly cadre: string;
-  private readonly ids: 'slug' | 'opaque';
+  private readonly ids: NonNullable<CadreClientOptions['ids']>;
   readonly artifacts: ArtifactStore;
   private readonly guard: TeamGuard | undefined;
   /** The leader of the cadre. */
@@ -174,7 +177,8 @@ export class CadreClient {
     const temporal = this.guard?.client ?? extended;
     const keyring = keyringOf(temporal);
     this.temporal = temporal;
-    this.ids = options.ids ?? (keyring === undefined ? 'slug' : 'opaque');
+    this.ids = options.ids ?? (keyring === undefined ? 'name' : 'opaque');
+    if (!ID_STYLES.includes(this.ids)) throw inputInvalid('`ids`', "'name', 'slug' or 'opaque'", this.ids);
     const artifacts = encryptArtifacts(options.artifacts ?? openArtifacts(), keyring);
     this.artifacts = this.guard?.guardStore(artifacts) ?? artifacts;
     this.leader = methodGroup(new Leader(temporal, cadre), 'read', 'watch', 'resign');
@@ -253,8 +257,8 @@ export class CadreClient {
     options: StartOptions,
   ): Promise<TaskHandle<ResultOfTask<Task>>>;
   /**
-   * Starts a task from a goal or a plan. Without an `id`, the client derives one from the goal. Throws these errors
-   * before anything starts: InputInvalid, InputTooLarge, GoalEmpty, PlanInvalid, TaskExists.
+   * Starts a task from a goal or a plan. Throws these errors before anything starts:
+   * InputInvalid, InputTooLarge, GoalEmpty, PlanInvalid, TaskExists.
    */
   start(input: TaskInput, options?: StartOptions): Promise<TaskHandle>;
   // The first overload requires `options`. Otherwise it would take `start(input, options)` if `input` has the type `any`.
@@ -287,19 +291,19 @@ export class CadreClient {
       );
     const start = (named ? options : (given as StartOptions | undefined)) ?? {};
     const first = { ...input, ...readStartSettings(start, input.budget) };
-    return this.begin(TASK_WORKFLOW, input.goal, [first], start, first, upload);
+    return this.begin(TASK_WORKFLOW, { name: input.task, goal: input.goal }, [first], start, first, upload);
   }
 
   /**
-   * Starts a saga: steps that either all complete or are undone. A saga needs no leader. Without an `id`, the
-   * client derives one from the name. Throws these errors before anything starts: InputInvalid,
-   * InputTooLarge, PlanInvalid, TaskExists.
+   * Starts a saga: steps that either all complete or are undone. A saga needs no leader. Throws these errors
+   * before anything starts: InputInvalid, InputTooLarge, PlanInvalid, TaskExists.
    */
   async startSaga(input: SagaInput, options: StartOptions = {}): Promise<TaskHandle> {
     const upload = new Upload(this.artifacts);
     const checked = parseSagaInput(await storeFiles(upload, input));
     const first = { ...checked, ...readStartSettings(options, checked.budget) };
-    return this.begin(SAGA_WORKFLOW, checked.name, [first], options, first, upload);
+    // The name of a saga is free text, and may contain input.
+    return this.begin(SAGA_WORKFLOW, { name: 'saga', goal: checked.name }, [first], options, first, upload);
   }
 
   /**
@@ -325,7 +329,7 @@ export class CadreClient {
         });
     return this.begin(
       workflow,
-      makeGoal(workflow, input),
+      { name: task ?? workflow, goal: makeGoal(workflow, input) },
       args,
       options,
       settings,
@@ -336,7 +340,7 @@ export class CadreClient {
 
   private async begin<Result>(
     type: string,
-    title: string,
+    title: TaskTitle,
     args: unknown[],
     options: StartOptions,
     settings: StartSettings,
@@ -352,8 +356,9 @@ export class CadreClient {
       tenant: true,
     });
     const { id: given, upgrade = false } = options;
-    const id = validTaskId(given ?? newTaskId(title, randomBytes(4).toString('hex'), this.ids));
-    const goal = oneLine(title, MEMO_GOAL_MAXIMUM_LENGTH);
+    const suffix = randomBytes(ID_SUFFIX_LENGTH / 2).toString('hex');
+    const id = validTaskId(given ?? newTaskId(title, suffix, this.ids));
+    const goal = oneLine(title.goal, MEMO_GOAL_MAXIMUM_LENGTH);
     const parent = (settings.parent ??
       (isRecord(args[0]) && type === TASK_WORKFLOW ? args[0]['parent'] : undefined)) as
       | ParentTask

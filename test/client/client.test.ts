@@ -73,11 +73,21 @@ describe('an id', () => {
     for (const reason of reasons) expect(reason).toMatchObject({ type: 'TaskExists' });
   });
 
-  test('contains the goal, unless ids are opaque', async () => {
-    const input = { goal: 'A very secret goal', plan: { steps: [step('a', 'echo')] } };
-    expect((await client.start(input)).id).toMatch(/^a-very-secret-goal-[0-9a-f]{8}$/);
-    const opaque = new CadreClient(client.temporal, { ids: 'opaque', artifacts: client.artifacts });
-    expect((await opaque.start(input)).id).toMatch(/^task-[0-9a-f]{8}$/);
+  test('contains no input, unless the client asks for slugs', async () => {
+    const plan = { steps: [step('a', 'echo')] };
+    const startAll = async (ids?: 'slug' | 'opaque'): Promise<string[]> => {
+      const one = new CadreClient(client.temporal, { ...(ids && { ids }), artifacts: client.artifacts });
+      const tasks = await Promise.all([
+        one.start({ goal: 'Treat Ada', plan }),
+        one.start('visit', { patient: 'Ada' }),
+        one.startSaga({ name: 'Trip of Ada', ...plan }),
+      ]);
+      await Promise.allSettled(tasks.map((task) => task.result()));
+      return tasks.map(({ id }) => id.replace(/-[0-9a-f]{16}$/, '-HEX'));
+    };
+    expect(await startAll()).toEqual(['task-HEX', 'visit-HEX', 'saga-HEX']);
+    expect(await startAll('opaque')).toEqual(['task-HEX', 'task-HEX', 'task-HEX']);
+    expect(await startAll('slug')).toEqual(['treat-ada-HEX', 'visit-patient-ada-HEX', 'trip-of-ada-HEX']);
   });
 
   test('can be in any script', async () => {

@@ -76,7 +76,7 @@ export function runCommand(program: Command, execute: Execute): void {
         '--input <json>',
         'input of the task as JSON, or a file with it; needed for fields that have the name of an option',
       )
-      .option('--id <id>', 'id of the task (default: derived from the goal)')
+      .option('--id <id>', 'id of the task (default: its name and random digits)')
       .option(
         '--upgrade',
         'with worker versions: move to each new current version instead of staying on the first one',

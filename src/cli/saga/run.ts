@@ -30,7 +30,7 @@ export function sagaRunCommand(saga: Command, execute: Execute): void {
       .command('run')
       .description('run the steps of a file: either all complete, or the completed ones are undone')
       .argument('<file>', 'saga in YAML or JSON (see cadre saga check)')
-      .option('--id <id>', 'id of the saga (default: derived from its name)')
+      .option('--id <id>', 'id of the saga (default: random)')
       .option(
         '--upgrade',
         'with worker versions: move to each new current version instead of staying on the first one',

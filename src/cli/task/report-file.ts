@@ -1,5 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { looksGenerated, slugOf } from '../../core/naming/task-id';
 import { isRecord } from '../../core/values/json';
 
 /** Returns the Markdown report from a task's outputs, or undefined if no final step has written one. */
@@ -22,10 +23,16 @@ export function isOnlyReport(result: unknown): boolean {
   return Object.keys(output).every((field) => field === 'report' || evidence.includes(field));
 }
 
-/** Writes the report to `<folder>/<id>.md`, and returns that path, relative to the working directory. */
-export async function writeReport(folder: string, id: string, report: string): Promise<string> {
+/** Returns `ID.md`. The first words of the goal come before a generated id, which does not say what the task was about. */
+export function nameReport(id: string, goal: string): string {
+  const words = looksGenerated(id) ? slugOf(goal) : '';
+  return words === '' ? `${id}.md` : `${words}.${id}.md`;
+}
+
+/** Writes the report, and returns its path, relative to the working directory. */
+export async function writeReport(folder: string, name: string, report: string): Promise<string> {
   await mkdir(folder, { recursive: true });
-  const path = join(folder, `${id}.md`);
+  const path = join(folder, name);
   await writeFile(path, report);
   return relative(process.cwd(), path) || path;
 }

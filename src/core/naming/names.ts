@@ -7,7 +7,6 @@ import { HOOK_WORKFLOW } from '../hooks/hook-names';
 const NAME = /^[a-z][a-z0-9-]{0,62}$/;
 /** Temporal allows 1,000 characters. This leaves room for the suffixes of forks and resumes. */
 const TASK_ID_MAXIMUM_LENGTH = 200;
-const SLUG_MAXIMUM_LENGTH = 40;
 
 /** Default name of the cadre for workers and clients. It is also the task queue. */
 export const DEFAULT_CADRE = 'cadre';
@@ -404,16 +403,6 @@ export function agentQueue(cadre: string, agent: { readonly pool?: string | unde
   return agent.pool === undefined ? taskQueue(cadre) : poolQueue(cadre, agent.pool);
 }
 
-/**
- * Returns a new task's id: a slug of its goal and `suffix` (8 random hex digits). If `ids` is `opaque`, the
- * id is `task-` and the suffix. Use this if ids must not reveal a task's content, because ids are never
- * encrypted.
- */
-export function newTaskId(goal: string, suffix: string, ids: 'slug' | 'opaque'): string {
-  const slug = ids === 'opaque' ? '' : slugOf(goal);
-  return `${slug === '' ? 'task' : slug}-${suffix}`;
-}
-
 /** Returns a caller's own task id, or throws InputInvalid. */
 export function validTaskId(id: unknown): string {
   if (
@@ -427,20 +416,4 @@ export function validTaskId(id: unknown): string {
     'InputInvalid',
     `Expected \`id\` to be up to ${TASK_ID_MAXIMUM_LENGTH} letters, digits, ".", "_" and "-", got ${JSON.stringify(id)}`,
   );
-}
-
-function slugOf(goal: string): string {
-  const words = goal
-    .normalize('NFKD')
-    .toLowerCase()
-    .replace(/ß/g, 'ss')
-    .replace(/\p{M}/gu, '')
-    .split(/[^a-z0-9]+/)
-    .filter((word) => word !== '');
-  let slug = '';
-  for (const word of words) {
-    if (slug.length + word.length + 1 > SLUG_MAXIMUM_LENGTH) break;
-    slug = slug === '' ? word : `${slug}-${word}`;
-  }
-  return slug;
 }

@@ -190,7 +190,7 @@ describe('cadre saga run', () => {
     const told = await cli.run(['saga', 'run', file, '--json']);
     expect(told.code).toBe(0);
     expect(json(told)).toMatchObject({
-      task: expect.stringMatching(/^trip-[0-9a-f]{8}$/) as string,
+      task: expect.stringMatching(/^saga-[0-9a-f]{16}$/) as string,
       status: 'completed',
       outputs: output,
     });

@@ -46,6 +46,12 @@ test('a field named report is written to a file, and does not hide the other fie
   expect(readFileSync(join(cli.folder.path, 'reports', 'sum.md'), 'utf8')).toBe('ok');
 });
 
+test('the report of a task with a generated id is named after its goal', async () => {
+  const told = await printed('run', 'repeat', '--input', JSON.stringify({ report: 'Ferries' }));
+  const [path = ''] = /reports\/repeat-report-ferries\.repeat-[0-9a-f]{16}\.md/.exec(told) ?? [];
+  expect(readFileSync(join(cli.folder.path, path), 'utf8')).toBe('Ferries');
+});
+
 test('show prints the input of an approval, and lists undone steps as undone', async () => {
   const input = { to: 'Ada', lines: Array.from({ length: 40 }, (_, index) => index) };
   const steps = [...ONE_STEP.steps, { id: 'pay', agent: 'echo', input, needs: ['hold'], approval: {} }];

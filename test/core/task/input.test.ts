@@ -1,6 +1,7 @@
 import { CadreError } from '../../../src/core/errors/failures';
 import { parseTaskInput } from '../../../src/core/task/input';
-import { breakerId, lockId, newTaskId, validName, validTaskId } from '../../../src/core/naming/names';
+import { breakerId, lockId, validName, validTaskId } from '../../../src/core/naming/names';
+import { newTaskId } from '../../../src/core/naming/task-id';
 import { jsonBytes } from '../../../src/core/values/json';
 import { step } from '../../support/agents';
 
@@ -60,13 +61,16 @@ test.each([
   ['Wie schnell heißt Größe?', 'slug', 'wie-schnell-heisst-grosse-00c0ffee'],
   ['日本語', 'slug', 'task-00c0ffee'],
   ['a secret', 'opaque', 'task-00c0ffee'],
+  ['a secret', 'name', 'book-visit-00c0ffee'],
 ] as const)('the id of %j (%s) is %s', (goal, ids, id) => {
-  expect(newTaskId(goal, '00c0ffee', ids)).toBe(id);
+  expect(newTaskId({ name: 'book_visit', goal }, '00c0ffee', ids)).toBe(id);
   expect(validTaskId(id)).toBe(id);
 });
 
 test('the id from a long goal is short', () => {
-  expect(newTaskId('words and '.repeat(200), '00c0ffee', 'slug').length).toBeLessThan(60);
+  expect(
+    newTaskId({ name: undefined, goal: 'words and '.repeat(200) }, '00c0ffee', 'slug').length,
+  ).toBeLessThan(60);
 });
 
 test.each([['', 'a b', '-a', 'a/b', 'a'.repeat(201), 7]].flat())('%j is not a task id', (id) => {

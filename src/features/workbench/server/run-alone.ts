@@ -5,7 +5,7 @@ import { jsonSchemaOf } from '../../../activities/schemas/json-schema';
 import { validate } from '../../../activities/schemas/validate';
 import type { CadreClient, StartOptions } from '../../../assembly/cadre-client';
 import { inputInvalid, isCadreError } from '../../../core/errors/failures';
-import { newTaskId } from '../../../core/naming/names';
+import { ID_SUFFIX_LENGTH, newTaskId } from '../../../core/naming/task-id';
 import { inputHash } from '../../../core/task/approval';
 import { type TaskInput, makeGoal } from '../../../core/task/input';
 import { isRecord, valueAt } from '../../../core/values/json';
@@ -16,7 +16,6 @@ import { type TeamMembers, findRequiredApproval } from './required-approval';
 
 /** The marks of the agents that users define. An agent of `defineAgent` has none. */
 const USER_KINDS = new Set([undefined, 'modelAgent', 'commandAgent']);
-const ID_SUFFIX_LENGTH = 16;
 
 export function listAgentForms(team: TeamMembers): AgentForm[] {
   return team.agents.filter(canRunAlone).map((agent) => ({
@@ -39,7 +38,9 @@ export async function runAlone(
 ): Promise<string> {
   const task = await makeAgentTask(team, request);
   const suffix = inputHash(request).slice(0, ID_SUFFIX_LENGTH);
-  const id = request.idempotencyKey ? newTaskId(task.goal, suffix, 'opaque') : undefined;
+  const id = request.idempotencyKey
+    ? newTaskId({ name: undefined, goal: task.goal }, suffix, 'opaque')
+    : undefined;
   try {
     return (await client.start(task, { ...options, ...omitUndefined({ id }) })).id;
   } catch (error) {
