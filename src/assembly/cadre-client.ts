@@ -461,6 +461,10 @@ export class CadreClient {
    */
   async threads(options: {
     readonly owner: string;
+    /** Lists the threads of this tenant, and those without one. Required if the owner's threads have several tenants. */
+    readonly tenant?: string | undefined;
+    /** True: lists the threads of all tenants. Default false. */
+    readonly allTenants?: boolean;
     /** Maximum number of threads. With `limit` or `before`, threads that are being deleted are omitted. Default: all. */
     readonly limit?: number;
     /**

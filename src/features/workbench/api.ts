@@ -301,6 +301,7 @@ export interface ThreadChat extends ThreadSummary {
   /** The open questions of the running turn and of the jobs. */
   readonly questions: readonly InboxItem[];
   readonly owner?: string;
+  readonly tenants: readonly string[];
   /** Ids of the unfinished turns, the running one first. */
   readonly open: readonly string[];
   /** True if there are earlier messages. */

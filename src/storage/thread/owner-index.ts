@@ -3,7 +3,7 @@ import { hashOf } from '../../core/thread/turn';
 
 export const THREAD_OWNERS_FOLDER = 'thread-owners';
 
-interface Team {
+export interface Team {
   readonly namespace: string;
   readonly cadre: string;
 }

@@ -41,10 +41,10 @@ export async function findReusedRecords(
         others.has(`${folder}/turns/${turn}`) ||
         !(await new TurnRecords(artifacts, turn).isOpen())
       );
-    // Files, blocks and the owner have the same names in both threads. They are deleted with the new one.
+    // Files, blocks, the owner and the tenants have the same names in both threads. They are deleted with the new one.
     if (!name.startsWith(`${folder}/`)) return true;
     const path = name.slice(folder.length + 1);
-    if (path === 'owner' || path === 'claims/first' || path.startsWith('blocks/')) return true;
+    if (['owner', 'tenants', 'claims/first'].includes(path) || path.startsWith('blocks/')) return true;
     if (path.startsWith('answer-ids/')) return true;
     if (path === `imports/${claim?.imported?.id}`) return true;
     // A numbered list must not get a gap.

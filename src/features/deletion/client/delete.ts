@@ -1,9 +1,12 @@
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { readScope } from '../../../core/task/task-scope';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { Transcript } from '../../../storage/thread/thread-store';
 import { warnOfUnknown } from '../../../util/warn-of-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { judgeBatches } from '../../evaluation/client/judge-batches';
+import { checkAccess } from '../../thread/client/thread-access';
+import { validId } from '../../thread/client/thread-client';
 import { describeRun } from '../../../client/workflow-runs';
 import { reasonOfRefusal } from './refusal';
 import { Removal } from './remove';
@@ -18,12 +21,18 @@ const ID_MAXIMUM_LENGTH = 1000;
 
 /** Deletes a thread, or an ended task or batch. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound. */
 export async function deleteById(client: BatchClient, id: string, options: DeleteOptions): Promise<Deletion> {
-  warnOfUnknown('client.delete', options, { kind: true, expired: true, ledger: true });
+  warnOfUnknown('client.delete', options, {
+    kind: true,
+    owner: true,
+    tenant: true,
+    expired: true,
+    ledger: true,
+  });
   const { temporal, cadre, artifacts } = client;
-  const { kind } = options;
+  const { owner, tenant } = options;
+  const kind = readKind(options);
   if (typeof id !== 'string' || id === '' || id.length > ID_MAXIMUM_LENGTH)
     throw inputInvalid('the id', `a text of 1 to ${ID_MAXIMUM_LENGTH} characters`, id);
-  if (![undefined, 'task', 'thread'].includes(kind)) throw inputInvalid('`kind`', '"task" or "thread"', kind);
   if (kind !== 'thread' && (await new RehearsalRecords(client).readPlan(id)))
     return withStores(artifacts, options.ledger, (stores) => deleteRehearsal(client, id, stores));
   const surveyor = new Surveyor(client, options.expired === true);
@@ -49,6 +58,7 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
     );
   };
   if (isThread) {
+    await checkAccess(client, key, { thread: id, owner, tenant });
     const target = { id, threadKey: key, stops: { withForks: false } };
     const deleting = withStores(artifacts, options.ledger, (stores) => deleteThread(client, target, stores));
     return (await deleting) ?? throwNotFound();
@@ -65,6 +75,16 @@ export async function deleteById(client: BatchClient, id: string, options: Delet
     for (const part of [...parts, inventory]) reports.push(await new Removal(client, part, stores).run());
     return reports.reduceRight(withPart);
   });
+}
+
+/** Throws InputInvalid. */
+function readKind({ kind, owner, tenant }: DeleteOptions): DeleteOptions['kind'] {
+  if (![undefined, 'task', 'thread'].includes(kind)) throw inputInvalid('`kind`', '"task" or "thread"', kind);
+  if (owner === undefined && tenant === undefined) return kind;
+  if (owner !== undefined) validId('`owner`', owner);
+  readScope({ tenant });
+  if (kind === 'task') throw inputInvalid('`kind`', '"thread" together with `owner` or `tenant`', kind);
+  return 'thread';
 }
 
 function withPart(whole: Deletion, part: Deletion): Deletion {

@@ -1,8 +1,6 @@
 /** Reads the raw index of an owner. Unlike `client.threads`, it also has the threads that never accepted a message. */
-import { type TaskScope, scopeOf } from '../../../core/task/task-scope';
+import type { TaskScope } from '../../../core/task/task-scope';
 import type { DeletingStore } from '../../../storage/owner-folder';
-import { fromRecord } from '../../../storage/records/record-list';
-import type { Claim } from '../../../storage/thread/claims';
 import {
   type Announcement,
   announcementOf,
@@ -10,11 +8,12 @@ import {
   keyOfListing,
   threadsFolderOf,
 } from '../../../storage/thread/owner-index';
-import { JsonRecord, Transcript, transcriptFolder } from '../../../storage/thread/thread-store';
-import { mapConcurrently } from '../../../util/map-concurrently';
+import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
+import { listTenants } from '../../../storage/thread/thread-tenants';
+import { readTurnScopes } from '../../../storage/thread/turn-scopes';
 import type { BatchClient } from '../../batch/client/batch-index';
+import { openTenants } from '../../thread/client/thread-access';
 import { readHold } from '../../thread/client/thread-hold';
-import { readUnclaimedScopes } from './earlier-records/unclaimed-turns';
 
 export interface OwnerThread {
   /** Undefined if a deletion has removed the thread since it was listed. */
@@ -29,8 +28,6 @@ export interface OwnerThread {
   readonly scopes: readonly TaskScope[];
   readonly tenants: readonly string[];
 }
-
-const READS_AT_ONCE = 8;
 
 /** Returns the names of the owner's listings, including those that have only an announcement or a deletion mark. */
 export async function listOwnerThreads(
@@ -54,15 +51,16 @@ export async function readOwnerThread(
   listing: string,
 ): Promise<OwnerThread> {
   const key = keyOfListing(listing);
-  const [listed, announced, stored = owner, { isHeld }] = await Promise.all([
+  const [listed, announced, stored = owner, settled, { isHeld }] = await Promise.all([
     new JsonRecord<string>(store, listing).read(),
     new JsonRecord<Announcement>(store, announcementOf(listing)).read(),
     new Transcript(store, key).owner.read(),
+    openTenants(client, key).record.read(),
     readHold(client, key),
   ]);
   const isForeign = stored !== owner;
-  const scopes = isForeign ? [] : await readScopes(store, key);
-  const tenants = isForeign ? [] : [announced, ...scopes].flatMap((one) => one?.tenant ?? []);
+  const scopes = isForeign ? [] : await readTurnScopes(store, key);
+  const tenants = isForeign ? [] : (settled ?? listTenants([announced, ...scopes]));
   return {
     id: listed ?? announced?.thread,
     key,
@@ -70,7 +68,7 @@ export async function readOwnerThread(
     isForeign,
     isHeld,
     scopes,
-    tenants: [...new Set(tenants)],
+    tenants,
   };
 }
 
@@ -86,14 +84,4 @@ export async function removeFromIndex(
     await store.removeRecord(name);
   // A writer may have started the thread again between the check and the removal.
   if (await isOwned()) await new JsonRecord<string>(store, listing).write(id);
-}
-
-async function readScopes(store: DeletingStore, key: string): Promise<TaskScope[]> {
-  const names: string[] = [];
-  for await (const { name } of store.listRecords(`${transcriptFolder(key)}/claims`))
-    if (/\/(?:first|[0-9a-f-]+-\d+)$/.test(name)) names.push(name);
-  const claims = await mapConcurrently(names, READS_AT_ONCE, (name) => store.recall(name));
-  const requests = claims.flatMap((content) => (content && fromRecord<Claim>(content).request) ?? []);
-  const unclaimed = await readUnclaimedScopes(store, key, new Set(requests.map(({ turn }) => turn)));
-  return [...requests.map((one) => scopeOf(one)), ...unclaimed];
 }

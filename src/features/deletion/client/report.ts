@@ -16,6 +16,10 @@ interface CommonOptions {
 export interface DeleteOptions extends CommonOptions {
   /** Required if a thread has the same id as a task or batch. `task` includes batches. */
   readonly kind?: 'task' | 'thread';
+  /** Deletes only a thread, and throws InputInvalid if it has another owner. Default: no check. */
+  readonly owner?: string | undefined;
+  /** Deletes only a thread, and throws InputInvalid if it has another tenant. Default: no check. */
+  readonly tenant?: string | undefined;
 }
 
 export interface PruneOptions extends CommonOptions {

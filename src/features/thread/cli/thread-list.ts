@@ -4,13 +4,13 @@ import { EXIT } from '../../../cli-kit/exit';
 import { type Output, stamp } from '../../../cli-kit/output';
 import { warnOfOtherTeams } from '../../../client/other-teams';
 import { oneLine } from '../../../core/text/one-line';
-import { listThreads } from '../client/list-threads';
+import { type ListOptions, listThreads } from '../client/list-threads';
 
 const CELL_MAXIMUM_LENGTH = 80;
 
 export async function writeThreads(
   client: CadreClient,
-  options: { readonly owner: string; readonly limit: number; readonly before: string | undefined },
+  options: ListOptions,
   output: Output,
 ): Promise<number> {
   const { owner, before } = options;

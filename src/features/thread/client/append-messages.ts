@@ -9,14 +9,12 @@ import { warnOnce } from '../../../util/warn-of-options';
 import { type ImportOptions, toImportedTurns } from './imported-turns';
 import { DELETED } from '../../../storage/records/write-unless-deleted';
 import type { ImportedMessage } from './read-imported';
+import type { ThreadCaller } from './thread-access';
 import type { ThreadClient } from './thread-client';
 import type { ThreadQueue } from './thread-queue';
 
-interface Import extends ImportOptions {
-  readonly thread: string;
+interface Import extends ImportOptions, ThreadCaller {
   readonly messages: readonly ImportedMessage[];
-  readonly owner: string | undefined;
-  readonly tenant: string | undefined;
 }
 
 const IDLE_WAIT = { interval: 250, timeLimit: 30_000 };

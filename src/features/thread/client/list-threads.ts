@@ -1,5 +1,6 @@
 /** Lists the threads of an owner from the artifact store alone, so that the list outlives Temporal's retention. */
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { readScope } from '../../../core/task/task-scope';
 import { isRecord } from '../../../core/values/json';
 import type { ThreadMessage } from '../../../core/thread/message';
 import { threadKey } from '../../../core/thread/turn';
@@ -13,6 +14,7 @@ import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { warnOfUnknown } from '../../../util/warn-of-options';
+import { openTenants } from './thread-access';
 import { type ThreadClient, checkLimit, validId } from './thread-client';
 import { findUnclaimedTurn } from '../../../storage/earlier-threads/unclaimed-turn';
 
@@ -29,8 +31,10 @@ export interface ListedThread {
   readonly deleting?: true;
 }
 
-interface ListOptions {
+export interface ListOptions {
   readonly owner: string;
+  readonly tenant?: string | undefined;
+  readonly allTenants?: boolean | undefined;
   readonly limit?: number | undefined;
   readonly before?: string | Pick<ListedThread, 'id' | 'activeAt'> | undefined;
 }
@@ -58,12 +62,20 @@ export async function listThreads(
 ): Promise<ListedThread[]> {
   const { artifacts } = client;
   const owner = validId('`owner`', options?.owner);
-  warnOfUnknown('client.threads', options, { owner: true, limit: true, before: true });
+  warnOfUnknown('client.threads', options, {
+    owner: true,
+    tenant: true,
+    allTenants: true,
+    limit: true,
+    before: true,
+  });
   const { limit = Infinity, before } = options;
   checkLimit(limit);
   checkBefore(before);
+  checkTenant(options);
   const isPage = !showsDeletions && (options.limit ?? before) !== undefined;
-  const all = (await readCandidates(client, owner)).filter((one) => !isPage || one.deletion !== 'running');
+  const candidates = await selectTenant(client, await readCandidates(client, owner), options);
+  const all = candidates.filter((one) => !isPage || one.deletion !== 'running');
   const start = before === undefined ? undefined : findPlace(client, all, before);
   const left = all.filter((one) => start === undefined || compare(one, start) > 0).sort(compare);
   const threads: ListedThread[] = [];
@@ -76,6 +88,33 @@ export async function listThreads(
     threads.push(...read.filter((one) => one !== undefined));
   }
   return threads;
+}
+
+function checkTenant({ tenant, allTenants = false }: ListOptions): void {
+  readScope({ tenant });
+  if (typeof allTenants !== 'boolean' || (allTenants && tenant !== undefined))
+    throw inputInvalid('`allTenants`', 'false, or true without a `tenant`', allTenants);
+}
+
+/** Returns the threads that open for the tenant. Throws InputInvalid if the caller must choose one. */
+async function selectTenant(
+  client: ThreadClient,
+  all: readonly Candidate[],
+  { owner, tenant, allTenants }: ListOptions,
+): Promise<readonly Candidate[]> {
+  const { atOnce } = readLimitsOf(client.artifacts);
+  if (tenant !== undefined) {
+    const opens = await mapConcurrently(all, atOnce, ({ key }) => openTenants(client, key).opensFor(tenant));
+    return all.filter((_, index) => opens[index]);
+  }
+  if (allTenants) return all;
+  const found = await mapConcurrently(all, atOnce, ({ key }) => openTenants(client, key).sample());
+  if (new Set(found.flat()).size <= 1) return all;
+  throw new CadreError(
+    'InputInvalid',
+    `The threads of ${JSON.stringify(owner)} have several tenants. Name one with --tenant, or add --all-tenants (\`tenant\` or \`allTenants\` in code)`,
+    { details: { field: 'tenant' } },
+  );
 }
 
 function checkBefore(before: unknown): void {

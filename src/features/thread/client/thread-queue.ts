@@ -27,6 +27,7 @@ import { pollFor, pollUntil } from '../../../util/waiting';
 import { endFinishedHold } from '../../../client/deletion-hold';
 import { EarlierQueue } from './earlier-queue/earlier-queue';
 import { checkLostTask } from './lost-task';
+import type { Sender } from './thread-access';
 import { type ThreadClient, isRunning } from './thread-client';
 import { DELETION_WAIT, readHold } from './thread-hold';
 import { type ThreadWriter, writeToThread } from './thread-writer';
@@ -41,9 +42,7 @@ export interface QueueState extends ThreadMemo {
 }
 
 /** The facts that a sender reads once, and passes on. If it is outdated, the sender loses its claim and reads again. */
-export interface ThreadHead {
-  /** Undefined if the thread has none, or if the sender names none. */
-  readonly owner: string | undefined;
+export interface ThreadHead extends Sender {
   readonly queued: QueueState;
 }
 

@@ -4,7 +4,6 @@
  * A writer checks the hold of a deletion after its claim, and a deletion checks the claims after its hold. So at least
  * one of them sees the other.
  */
-import { CadreError } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { threadWorkflowId, turnId } from '../../../core/thread/turn';
 import type { ArtifactStore } from '../../../storage/artifact-store';
@@ -13,18 +12,17 @@ import { type ClaimedQueue, Claims } from '../../../storage/thread/claims';
 import { type Announcement, announcementOf, ownedThreadRecord } from '../../../storage/thread/owner-index';
 import { findReusedRecords } from '../../../storage/thread/reused-records';
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
+import { ThreadTenants, opensFor } from '../../../storage/thread/thread-tenants';
 import { DELETED, type WriteTarget, writeUnlessDeleted } from '../../../storage/records/write-unless-deleted';
 import { readAhead } from '../../../util/read-ahead';
 import { pollFor } from '../../../util/waiting';
+import { type ThreadCaller, belongsToOther } from './thread-access';
 import type { ThreadClient } from './thread-client';
 import { DELETION_WAIT, readHold } from './thread-hold';
 
-export interface Registration {
-  readonly thread: string;
-  readonly owner?: string | undefined;
+export interface Registration extends ThreadCaller {
   /** True if the caller has read that `owner` has the thread, so that the first write need not wait for that check. */
   readonly isOwn?: boolean;
-  readonly tenant?: string | undefined;
   /** Deletions find a thread by its turns, so the default is a placeholder. */
   readonly turn?: string;
   readonly upload?: Upload;
@@ -33,7 +31,7 @@ export interface Registration {
 export interface ThreadWriter {
   readonly store: ArtifactStore;
   readonly claims: Claims;
-  /** Lists the thread for deletions and for its owner, and stores its files. Throws InputInvalid if it has another owner. */
+  /** Lists the thread for deletions and for its owner, and stores its files. Throws InputInvalid if it belongs to others. */
   readonly register: (registration: Registration) => Promise<void>;
 }
 
@@ -64,20 +62,24 @@ class ThreadTarget implements WriteTarget {
     private readonly last: ClaimedQueue | undefined,
   ) {}
 
-  async register(
-    store: ArtifactStore,
-    { thread, owner, isOwn, tenant, turn = turnId(this.key, ''), upload }: Registration,
-  ): Promise<void> {
+  async register(store: ArtifactStore, registration: Registration): Promise<void> {
+    const { thread, owner, isOwn, tenant, turn = turnId(this.key, ''), upload } = registration;
     const { temporal, cadre } = this.client;
     const team = { namespace: temporal.options.namespace, cadre };
     const transcript = new Transcript(store, this.key);
+    const tenants = new ThreadTenants(store, team, this.key);
     const listing = ownedThreadRecord(team, owner ?? '', this.key);
     const listed = new JsonRecord<string>(store, listing);
-    const reading =
-      owner === undefined ? [] : readAhead(Promise.all([transcript.owner.read(), listed.read()]));
+    const reading = readAhead(
+      Promise.all([
+        owner === undefined ? undefined : transcript.owner.read(),
+        owner === undefined ? undefined : listed.read(),
+        tenant === undefined ? undefined : tenants.record.read(),
+      ]),
+    );
     if (isOwn) await transcript.addTurn(turn, thread);
-    const [known, listedId] = await reading;
-    if (known !== undefined && known !== owner) throw hasOtherOwner(thread, owner);
+    const [known, listedId, knownTenants] = await reading;
+    if (known !== undefined && known !== owner) throw belongsToOther('owner', registration);
     if (owner !== undefined && known === undefined) {
       const announcement = new JsonRecord<Announcement>(store, announcementOf(listing));
       await announcement.write({ thread, ...omitUndefined({ tenant }) });
@@ -85,9 +87,16 @@ class ThreadTarget implements WriteTarget {
     }
     if (!isOwn) await transcript.addTurn(turn, thread);
     this.required.push(transcript.listing(turn));
+    // An existing record must not count as late, because an interrupted deletion needs it.
+    if (owner !== undefined && (known ?? (await transcript.owner.write(owner))) !== owner)
+      throw belongsToOther('owner', registration);
+    // The owner comes first, so that a sender who loses one of two races sets nothing.
+    if (tenant !== undefined) {
+      if (!opensFor(knownTenants ?? (await tenants.settle(tenant)), tenant))
+        throw belongsToOther('tenant', registration);
+      if (this.last === undefined) this.required.push(tenants.record);
+    }
     if (owner !== undefined) {
-      // An existing record must not count as late, because an interrupted deletion needs it.
-      if ((known ?? (await transcript.owner.write(owner))) !== owner) throw hasOtherOwner(thread, owner);
       if (listedId === undefined) await listed.write(thread);
       if (this.last === undefined) this.required.push(transcript.owner, listed);
     }
@@ -117,10 +126,4 @@ class ThreadTarget implements WriteTarget {
     ]);
     return hasLast && !found.includes(undefined);
   }
-}
-
-function hasOtherOwner(thread: string, owner: string | undefined): CadreError {
-  return new CadreError('InputInvalid', `The thread "${thread}" has another owner than "${owner}"`, {
-    details: { field: 'owner' },
-  });
 }

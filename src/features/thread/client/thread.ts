@@ -31,6 +31,7 @@ import { markUndoneCalls } from './mark-undone-calls';
 import { warnOfExpiredUndo } from './warn-of-expired-undo';
 import { readEffects } from './turn-effects';
 import { chooseReplacement, readRevisions } from './replacement';
+import { type Sender, type ThreadCaller, checkAccess, checkSender } from './thread-access';
 import { type ThreadClient, checkLimit, validId } from './thread-client';
 import { Upload } from '../../../storage/copies/upload';
 import { omitUndefined } from '../../../core/values/omit-undefined';
@@ -45,7 +46,10 @@ import { readJobUsage } from './job-usage';
 import { type JobState, listJobs, readJobs, readJobsQuickly } from './read-jobs';
 import type { ThreadJob } from '../../../core/thread/job';
 
-/** Options of `client.thread`. They apply to the messages that this object sends. */
+/**
+ * Options of `client.thread`. The first message with an `owner` or a `tenant` sets it for the thread. All methods then throw
+ * InputInvalid if this object names another. The other options apply to the messages that this object sends.
+ */
 export interface ThreadOptions extends TaskScope {
   /** Name of the agent that answers. Required only for `send`. */
   readonly agent?: string;
@@ -54,10 +58,7 @@ export interface ThreadOptions extends TaskScope {
    * that a sender gave last, or no limit.
    */
   readonly budget?: Budget;
-  /**
-   * The user to whom the thread belongs, for `client.threads`: any text of up to 1,000 characters. The first message
-   * with an owner sets it, and a message with another owner is refused. Default: none.
-   */
+  /** The user to whom the thread belongs, for `client.threads`: any text of up to 1,000 characters. Default: none. */
   readonly owner?: string;
 }
 
@@ -122,6 +123,7 @@ const TITLE_MAXIMUM_LENGTH = 1000;
 export class Thread<Answer = string> {
   private readonly key: string;
   private readonly options: ThreadOptions;
+  private readonly caller: ThreadCaller;
   private readonly queue: ThreadQueue;
   private readonly transcript: Transcript;
   private readonly conversation: Conversation;
@@ -147,6 +149,7 @@ export class Thread<Answer = string> {
       ...readScope(options),
     };
     this.key = threadKey(temporal.options.namespace, cadre, validId("the thread's id", id));
+    this.caller = { thread: id, owner, tenant: this.options.tenant };
     this.queue = new ThreadQueue(client, this.key);
     this.transcript = new Transcript(artifacts, this.key);
     this.conversation = new Conversation(artifacts, this.key);
@@ -186,14 +189,9 @@ export class Thread<Answer = string> {
     const { trusted = false, asNew = false } = options;
     if (typeof trusted !== 'boolean') throw inputInvalid('`trusted`', 'true or false', trusted);
     if (typeof asNew !== 'boolean') throw inputInvalid('`asNew`', 'true or false', asNew);
-    const added = await appendMessages(this.client, this.queue, {
-      thread: this.id,
-      messages: readImported(messages),
-      trusted,
-      asNew,
-      owner: this.options.owner,
-      tenant: this.options.tenant,
-    });
+    const imported = { ...this.caller, messages: readImported(messages), trusted, asNew };
+    await this.checkAccess();
+    const added = await appendMessages(this.client, this.queue, imported);
     return { added };
   }
 
@@ -203,7 +201,7 @@ export class Thread<Answer = string> {
    * 30 s without a worker, or if the turn's worker runs a release without this method.
    */
   async dismiss(): Promise<boolean> {
-    const [turn] = (await this.queue.open()).turns;
+    const [turn] = (await this.openQueue()).turns;
     if (turn === undefined) return false;
     const outcome = await dismissTurn(this.client.temporal, turn);
     if (outcome === 'workerTooOld')
@@ -223,8 +221,9 @@ export class Thread<Answer = string> {
   async setTitle(title: string): Promise<void> {
     if (typeof title !== 'string' || title.length > TITLE_MAXIMUM_LENGTH)
       throw inputInvalid('the title', `a text of up to ${TITLE_MAXIMUM_LENGTH} characters`, title);
+    await this.checkAccess();
     await this.queue.write(await this.queue.openAfterDeletion(), async ({ store, register }) => {
-      await register({ thread: this.id, owner: this.options.owner, tenant: this.options.tenant });
+      await register(this.caller);
       await new Titles(store, this.key).write(title.trim());
     });
   }
@@ -249,9 +248,9 @@ export class Thread<Answer = string> {
     const upload = new Upload(artifacts);
     const made = await this.makeMessage({ ...given, id }, upload);
     const { despite, replaces } = given;
-    const [known, queued] = head
-      ? [head.owner, head.queued]
-      : await Promise.all([this.readOwner(), this.queue.openAfterDeletion(turnId(this.key, id))]);
+    const [{ owner: known, tenant }, queued] = head
+      ? [head, head.queued]
+      : await Promise.all([this.checkSender(), this.queue.openAfterDeletion(turnId(this.key, id))]);
     const { turn, message } =
       replaces === undefined
         ? { turn: turnId(this.key, id), message: made }
@@ -280,7 +279,7 @@ export class Thread<Answer = string> {
       await warnOfExpiredUndo(this.client, this.key, queued.ended, message);
     }
     const outcome = await queueTurn(this.client, this.queue, {
-      request: { ...settings, agent, turn },
+      request: { ...settings, ...omitUndefined({ tenant }), agent, turn },
       thread: this.id,
       owner,
       isOwn,
@@ -347,7 +346,7 @@ export class Thread<Answer = string> {
     warnOfUnknown('thread.messages', options, { limit: true, ui: true });
     const { limit = Infinity } = options;
     checkLimit(limit);
-    const queued = await this.queue.open();
+    const queued = await this.openQueue();
     const stored = await this.conversation.messages(queued, limit);
     await warnOfOtherTeams(this.client, 'threads', stored.length === 0 && queued.last === undefined);
     const messages = options.ui
@@ -389,7 +388,7 @@ export class Thread<Answer = string> {
 
   /** Returns the handles of the unfinished turns, the running one first. Needs no worker. */
   async openTurns(): Promise<TaskHandle<Answer>[]> {
-    return (await this.queue.open()).turns.map((turn) => this.handleOf(turn));
+    return (await this.openQueue()).turns.map((turn) => this.handleOf(turn));
   }
 
   /**
@@ -397,7 +396,7 @@ export class Thread<Answer = string> {
    * not that of a failed one. Needs no worker. Throws FolderNotFound if no turn has used a workspace, and ArtifactMissing.
    */
   async files(): Promise<TaskFiles> {
-    const { turns, ended, last } = await this.queue.open();
+    const { turns, ended, last } = await this.openQueue();
     const [running] = turns;
     const state = await this.transcript.state(ended);
     return readThreadFiles(this.client, this.transcript, { id: this.id, state, running }, (draft) =>
@@ -407,7 +406,9 @@ export class Thread<Answer = string> {
 
   /** Returns the background jobs of the thread, oldest first. Needs no worker. */
   async jobs(): Promise<ThreadJob[]> {
-    return (await listJobs(this.client, this.queue, readJobs)).map(({ job }) => job);
+    const states = await listJobs(this.client, this.queue, readJobs);
+    await this.checkAccess();
+    return states.map(({ job }) => job);
   }
 
   /** @internal Like {@link jobs}, but takes the status of ended jobs from the store. */
@@ -417,7 +418,7 @@ export class Thread<Answer = string> {
 
   /** Returns the cost of all ended turns and of the jobs. Needs no worker. */
   async cost(): Promise<ThreadCost> {
-    const { ended, usage } = await this.transcript.state((await this.queue.open()).ended);
+    const { ended, usage } = await this.transcript.state((await this.openQueue()).ended);
     const used = [usage, ...(await readJobUsage(this.client, this.key))];
     const all = used.map((one) => ({ task: '', day: '', usage: new Map(Object.entries(one)) }));
     const models = addCosts(all, 'model');
@@ -434,9 +435,21 @@ export class Thread<Answer = string> {
     return new Attachments(this.client.artifacts, this.key, this.queue);
   }
 
-  /** @internal Returns the stored owner, if this object names one. */
-  async readOwner(): Promise<string | undefined> {
-    return this.options.owner === undefined ? undefined : this.transcript.owner.read();
+  /** @internal Throws InputInvalid if the thread belongs to others. Other internal methods leave this check to their caller. */
+  async checkAccess(): Promise<void> {
+    await checkAccess(this.client, this.key, this.caller);
+  }
+
+  /** @internal Like {@link checkAccess}, for a message. */
+  checkSender(): Promise<Sender> {
+    return checkSender(this.client, this.key, this.caller);
+  }
+
+  /** The check comes last, because a sender stores the owner and the tenant before its message. */
+  private async openQueue(): Promise<QueueState> {
+    const queued = await this.queue.open();
+    await this.checkAccess();
+    return queued;
   }
 
   /** @internal Returns the queue, unless it has a turn or may need a repair. Changes nothing. */

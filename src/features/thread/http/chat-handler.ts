@@ -1,6 +1,7 @@
 /** Serves threads to the AI SDK's `useChat`. */
 import { CadreClient } from '../../../assembly/cadre-client';
 import type { Thread, ThreadOptions } from '../client/thread';
+import { isAccessRefusal } from '../client/thread-access';
 import { CadreError, isCadreError } from '../../../core/errors/failures';
 import { shownJson } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
@@ -71,10 +72,11 @@ export interface ChatHandler<Message = ChatMessage> {
    * Returns the last `limit` messages (default 100) for the first render, oldest first. With `before`, the id of the oldest
    * message that the page has, it returns the messages before that one. Does not call `authorize`. With the option
    * `files`, it needs `chatId`, the `id` of `useChat`, for their links. All their calls have ended, so they
-   * also suit a `readOnly` visitor. Throws InputInvalid, also if an edit or a deletion has removed the message `before`.
+   * also suit a `readOnly` visitor. Throws InputInvalid, also if the thread has another `owner` or `tenant` than
+   * `access`, or if an edit or a deletion has removed the message `before`.
    */
   messages(
-    access: Pick<ChatAccess, 'thread' | 'readOnly'>,
+    access: Pick<ChatAccess, 'thread' | 'readOnly' | 'owner' | 'tenant'>,
     options?: { readonly limit?: number; readonly before?: string | undefined; readonly chatId?: string },
   ): Promise<Message[]>;
 }
@@ -159,6 +161,7 @@ export function createChatHandler(
 
   function refusalOf(error: unknown, asked: ChatRequest | undefined): Refusal {
     if (error instanceof Refusal) return error;
+    if (isAccessRefusal(error)) return new Refusal(403, NO_ACCESS);
     onError(error);
     const isOutage =
       outageOf(error) !== undefined || failureInfo(orLostServer(error)).type === 'ServerUnreachable';
@@ -182,8 +185,7 @@ export function createChatHandler(
     // Files may take long to load, so their message reads the queue afterwards.
     const sendsText = asked.type === 'message' && !asked.check && asked.sources.length === 0;
     const idle = sendsText ? readAhead(thread.readIdleQueue()) : undefined;
-    const owner = await thread.readOwner();
-    if (owner !== undefined && owner !== settings.owner) throw new Refusal(403, NO_ACCESS);
+    const sender = await (asked.type === 'message' ? thread.checkSender() : thread.checkAccess());
     const approver =
       name && !readOnly
         ? { name, ofDelegates: approvesDelegates === true, afterUntrusted: approvesAfterUntrusted === true }
@@ -193,7 +195,7 @@ export function createChatHandler(
     const rights = { approver, readOnly: Boolean(readOnly), isRead: readAction(asked) === 'read' };
     const reader = { thread, ...rights, answers, page: ofTurns.page, show, client: await connect() };
     const queued = await idle;
-    const head = queued && { owner, queued };
+    const head = queued && sender ? { ...sender, queued } : undefined;
     const source = await respond(request, ofTurns, reader, omitUndefined({ undo, answerId, head }));
     return typeof source === 'function' ? toAnswerIds(thread.answerIds, source) : source;
   }
@@ -267,10 +269,11 @@ export function createChatHandler(
     }
   }
 
-  const messages: ChatHandler['messages'] = async ({ thread }, given = {}) => {
+  const messages: ChatHandler['messages'] = async ({ thread, owner, tenant }, given = {}) => {
     warnOfUnknown('chat.messages', given, { limit: true, before: true, chatId: true });
     const link = files && linkFiles(files, given.chatId);
-    const opened = await threadOf(thread, {});
+    const opened = await threadOf(thread, omitUndefined({ owner, tenant }));
+    await opened.checkAccess();
     const { limit = HISTORY_LIMIT, before } = given;
     if (before !== undefined) return showMessages(opened, await opened.readBefore(before, limit), link);
     const snapshot = await opened.open(limit);

@@ -199,5 +199,5 @@ function rethrowForUser(error: unknown): never {
   if (field === 'seen')
     throw new Refusal(409, 'The chat has newer messages, so nothing was changed. Read them first.');
   if (field === 'replaces') throw new Refusal(409, 'The chat has changed. Reload the page to see it.');
-  throw field === 'owner' ? new Refusal(403, 'You have no access to this chat.') : error;
+  throw error;
 }

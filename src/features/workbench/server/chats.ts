@@ -46,7 +46,7 @@ export class Chats {
   }
 
   async list(): Promise<ListedChat[]> {
-    const threads = await this.client.threads({ owner: CHAT_OWNER });
+    const threads = await this.client.threads({ owner: CHAT_OWNER, allTenants: true });
     return threads.flatMap(({ id: thread, title, first, activeAt }) => {
       const id = readChatId(thread);
       return id === undefined ? [] : [{ id, title: cellOf(title ?? first.text), activeAt }];

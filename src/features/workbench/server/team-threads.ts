@@ -5,6 +5,7 @@ import { listed } from '../../../client/listing/listed';
 import { type InboxItem, readInbox } from '../../../client/task/inbox';
 import type { ThreadJob } from '../../../core/thread/job';
 import { mapConcurrently } from '../../../util/map-concurrently';
+import { openTenants } from '../../thread/client/thread-access';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { taskAccount } from '../../../core/budget/budget';
 import { addCosts } from '../../../core/budget/cost';
@@ -87,6 +88,7 @@ export class TeamThreads {
     return {
       ...summary,
       ...omitUndefined({ owner }),
+      tenants: await openTenants(this.client, key).sample(),
       open,
       jobs,
       questions: await this.questions(open[0], jobs),

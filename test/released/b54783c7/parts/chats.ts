@@ -5,8 +5,17 @@ import { SUMMARY, chooseAction } from '../script';
 /** Tests that threads open and continue. */
 export function defineChatTests(site: OpenedArchive): void {
   test("a user's threads are listed", async () => {
-    const threads = await site.client.threads({ owner: 'ada' });
-    expect(threads.map(({ id }) => id).toSorted()).toEqual(['acme-idle', 'globex-idle', 'globex-summary']);
+    const list = async (options: object): Promise<string[]> =>
+      (await site.client.threads({ owner: 'ada', ...options })).map(({ id }) => id).toSorted();
+    expect(await list({ allTenants: true })).toEqual(['acme-idle', 'globex-idle', 'globex-summary']);
+    expect(await list({ tenant: 'globex' })).toEqual(['globex-idle', 'globex-summary']);
+    await expect(list({})).rejects.toThrow('several tenants');
+  });
+
+  test('a thread opens only for the tenant of its turns', async () => {
+    const read = (tenant: string) => site.client.thread('acme-idle', { tenant }).messages();
+    expect(await read('acme')).toHaveLength(2);
+    await expect(read('globex')).rejects.toThrow('has another tenant');
   });
 
   test("an idle thread opens, and its next turn gets only its own tenant's memory", async () => {

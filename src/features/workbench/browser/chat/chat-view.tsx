@@ -146,7 +146,7 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
               setTenant(value);
             }}
           />
-          <span class="hint">The tenant, if your app sets one.</span>
+          <span class="hint">The tenant, if your app sets one. For another tenant, start a new chat.</span>
           <label>
             <input type="checkbox" checked={undo} onChange={() => setUndo(!undo)} /> Undo the turns that an
             edit or a new answer replaces

@@ -47,6 +47,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
           {microUsd > 0 && ` · ${formatCost([chat])}`}
           {heading !== id && ` · ${id}`}
           {owner !== undefined && ` · owner ${owner}`}
+          {chat.tenants.length > 0 && ` · tenant ${chat.tenants.join(', ')}`}
           {chatId !== undefined && (
             <>
               {' '}

@@ -1,13 +1,13 @@
-import { type TaskScope, scopeOf } from '../../../../core/task/task-scope';
-import type { DeletingStore } from '../../../../storage/owner-folder';
-import { Transcript, TurnRecords } from '../../../../storage/thread/thread-store';
-import { mapConcurrently } from '../../../../util/map-concurrently';
+import { type TaskScope, scopeOf } from '../../core/task/task-scope';
+import type { ArtifactStore } from '../artifact-store';
+import { Transcript, TurnRecords } from '../thread/thread-store';
+import { mapConcurrently } from '../../util/map-concurrently';
 
 const READS_AT_ONCE = 8;
 
 /** Returns the scopes of the turns that earlier releases have started in the thread `key`. Such turns have no claims. */
 export async function readUnclaimedScopes(
-  store: DeletingStore,
+  store: ArtifactStore,
   key: string,
   claimed: ReadonlySet<string>,
 ): Promise<TaskScope[]> {
