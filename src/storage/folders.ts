@@ -1,3 +1,4 @@
+import { chmodSync, mkdirSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { CadreError } from '../core/errors/failures';
@@ -6,10 +7,24 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
  * Returns the folder for permanent data of this machine: the embedded server's database, logs and artifacts.
- * It is `CADRE_DATA`, `$XDG_DATA_HOME/cadre` or `~/.local/share/cadre`, whichever is set first.
+ * It is `CADRE_DATA`, `$XDG_DATA_HOME/cadre` or `~/.local/share/cadre`, whichever is set first. The default
+ * folder of this process is created, and closed to other users.
  */
 export function dataFolder(environment: Environment = process.env): string {
-  return folder(environment, 'CADRE_DATA', 'XDG_DATA_HOME', join('.local', 'share'));
+  const path = folder(environment, 'CADRE_DATA', 'XDG_DATA_HOME', join('.local', 'share'));
+  if (environment === process.env && !environment['CADRE_DATA']) makePrivate(path);
+  return path;
+}
+
+/** Releases up to 0.7.0 have created the folder for all users. */
+function makePrivate(path: string): void {
+  try {
+    mkdirSync(path, { recursive: true, mode: 0o700 });
+    const { mode } = statSync(path);
+    if ((mode & 0o077) !== 0) chmodSync(path, mode & 0o700);
+  } catch {
+    // A process with a read-only home may never use the folder. Otherwise, its first write reports the error.
+  }
 }
 
 /**
