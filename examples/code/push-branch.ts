@@ -33,8 +33,12 @@ export const pushBranch = defineAgent({
   async act({ version }, { artifacts, idempotencyKey }) {
     const branch = nameBranch(idempotencyKey);
     await withClone(async (git, files) => {
-      await (await openFolder(artifacts, version)).writeTo(files);
+      const opened = await openFolder(artifacts, version);
+      await opened.writeTo(files);
       await git(`--work-tree=${files}`, 'add', '--all');
+      // The version lacks secret files, and the commit must not delete them.
+      for (const path of opened.withheld)
+        await git(`--work-tree=${files}`, 'reset', 'HEAD', '--', `:(literal)${path}`);
       await git(`--work-tree=${files}`, 'commit', '--allow-empty', '--message', 'Fix the tests');
       await git('push', '--force', 'origin', `HEAD:refs/heads/${branch}`);
     });

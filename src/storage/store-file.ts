@@ -12,7 +12,7 @@ import { lastCharacters } from '../core/text/one-line';
 import { ADOPT } from './copies/owned-store';
 import { type ArtifactReference, isArtifactReference } from '../core/values/stored';
 import { unlessMissing } from './copies/find-copy';
-import { type StoredFolder, isStoredFolder, localPathOf } from '../core/values/stored-folder';
+import { type StoredFolder, isStoredFolder, localIncludeOf, localPathOf } from '../core/values/stored-folder';
 import { listFolderParts, storeFolder } from './folder/store-folder';
 import type { FolderStore } from './folder/packs';
 
@@ -59,7 +59,8 @@ export async function storeFiles(artifacts: FileStore, value: unknown): Promise<
   const stored = new Map<unknown, StoredFile | StoredFolder>();
   for (const item of listObjects(value)) {
     const path = localPathOf(item);
-    if (path !== undefined) stored.set(item, await storeFolder(artifacts, path));
+    if (path !== undefined)
+      stored.set(item, await storeFolder(artifacts, path, { include: localIncludeOf(item) }));
     else if (isBlob(item)) stored.set(item, await storeFile(artifacts, item));
   }
   if (stored.size === 0) return value;

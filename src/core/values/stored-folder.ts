@@ -45,10 +45,16 @@ export function isFolderSchema(schema: unknown): boolean {
 
 /** A registered symbol. JSON has no symbols, so a request from outside cannot name a folder of this machine. */
 export const LOCAL_PATH = Symbol.for('cadre.local-folder');
+export const LOCAL_INCLUDE = Symbol.for('cadre.local-folder.include');
 
 /** Returns the path in a result of `localFolder`, and undefined for any other value. */
 export function localPathOf(value: unknown): string | undefined {
   return typeof value === 'object' && value !== null
     ? (Reflect.get(value, LOCAL_PATH) as string | undefined)
     : undefined;
+}
+
+/** Returns the option `include` of a result of `localFolder`. */
+export function localIncludeOf(value: unknown): readonly string[] {
+  return (Reflect.get(Object(value), LOCAL_INCLUDE) as readonly string[] | undefined) ?? [];
 }

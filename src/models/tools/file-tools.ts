@@ -6,11 +6,11 @@ import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { type BigIntStats, constants, lstatSync, renameSync } from 'node:fs';
 import { type FileHandle, lstat, mkdir, open, readdir, rm } from 'node:fs/promises';
-import { basename, dirname, join, normalize } from 'node:path';
+import { basename, dirname, join, normalize, posix, relative, sep } from 'node:path';
 import type * as zod from 'zod';
 import { byCodeUnit } from '../../core/values/by-code-unit';
 import { codeOf } from '../../core/errors/error-code';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { warnOfUnknown, warnOnce } from '../../util/warn-of-options';
 import { fieldError } from '../../core/errors/failures';
 import { shownJson, utf8Bytes } from '../../core/values/json';
 import { decodeText } from '../../util/files/text-file';
@@ -26,11 +26,14 @@ import {
 } from './inside-root';
 import { ModelVisibleError } from './model-visible-error';
 import { markBuiltIn } from '../../activities/definition/built-in-mark';
-import { fixedWording } from '../../util/wording';
+import { isWithheld, readInclude } from '../../storage/folder/secret-files';
+import { fixedWording, wording } from '../../util/wording';
 
 export interface FileToolOptions {
-  /** The folder. The model can read all of its files, including hidden ones, and nothing outside. */
+  /** The folder. The model can read its files, except secret ones such as `.env`, and nothing outside. */
   readonly root: string;
+  /** Paths of secret files that the model may use anyway, such as `['.env.test']`. Default: none. */
+  readonly include?: readonly string[];
   /** Adds the tool `writeFile`. Default false. */
   readonly write?: boolean;
   /** Maximum number of bytes that one call reads or writes: 1 byte to 16 MiB. Default 64 KiB. */
@@ -59,7 +62,7 @@ export interface FileTools {
   readonly readFile: ModelTool<ReadFileInput>;
   /**
    * Returns `{ entries: { name, kind, bytes? }[], more? }`, sorted by name. `more` is the number of entries
-   * that are not listed.
+   * that are not listed. A secret file has the kind `withheld`.
    */
   readonly listFiles: ModelTool<ListFilesInput>;
 }
@@ -89,25 +92,26 @@ const ENTRIES_MAXIMUM = 1000;
 export function fileTools(options: FileToolOptions & { readonly write: true }): WritingFileTools;
 export function fileTools(options: FileToolOptions): FileTools;
 export function fileTools(options: FileToolOptions): FileTools {
-  warnOfUnknown('fileTools', options, { root: true, write: true, maxBytes: true });
+  warnOfUnknown('fileTools', options, { root: true, include: true, write: true, maxBytes: true });
   const { root, write = false, maxBytes = 64 * KIBIBYTE } = options;
   check(typeof root === 'string' && root.trim() !== '', 'root', 'the path of a folder', root);
   check(typeof write === 'boolean', 'write', 'true or false', write);
   const fits = Number.isInteger(maxBytes) && maxBytes >= 1 && maxBytes <= BYTES_MAXIMUM;
   check(fits, 'maxBytes', `a whole number from 1 to ${BYTES_MAXIMUM}`, maxBytes);
+  const include = readInclude('ConfigInvalid', 'fileTools', options.include);
   const reading: FileTools = {
-    readFile: markBuiltIn(readTool(root, maxBytes), 'readFile', options),
-    listFiles: markBuiltIn(listTool(root), 'listFiles', options),
+    readFile: markBuiltIn(readTool(root, include, maxBytes), 'readFile', options),
+    listFiles: markBuiltIn(listTool(root, include), 'listFiles', options),
   };
   if (!write) return reading;
   const writing: WritingFileTools = {
     ...reading,
-    writeFile: markBuiltIn(writeTool(root, maxBytes), 'writeFile', options),
+    writeFile: markBuiltIn(writeTool(root, include, maxBytes), 'writeFile', options),
   };
   return writing;
 }
 
-function readTool(root: string, maxBytes: number): ModelTool<ReadFileInput> {
+function readTool(root: string, include: readonly string[], maxBytes: number): ModelTool<ReadFileInput> {
   const z = schemas();
   return {
     description: fixedWording(
@@ -118,8 +122,10 @@ function readTool(root: string, maxBytes: number): ModelTool<ReadFileInput> {
     effect: 'read',
     // `maxBytes` already limits the result.
     maxResultBytes: Infinity,
-    run: async ({ path, from = 0 }, { files }) =>
-      withOpened(await realRoot(root), path, async (handle) => {
+    run: async ({ path, from = 0 }, { files }) => {
+      const top = await realRoot(root);
+      return withOpened(top, path, async (handle, real) => {
+        refuseSecret(top, { real, path }, include);
         const status = await handle.stat({ bigint: true });
         if (!status.isFile()) throw new ModelVisibleError(`${shownJson(path)} is not a file`);
         const size = Number(status.size);
@@ -128,11 +134,12 @@ function readTool(root: string, maxBytes: number): ModelTool<ReadFileInput> {
         files?.set(normalize(path), versionOf(status));
         const { text, ...more } = part;
         return { text, bytes: size, ...more };
-      }),
+      });
+    },
   };
 }
 
-function listTool(root: string): ModelTool<ListFilesInput> {
+function listTool(root: string, include: readonly string[]): ModelTool<ListFilesInput> {
   const z = schemas();
   return {
     description: fixedWording(
@@ -143,10 +150,13 @@ function listTool(root: string): ModelTool<ListFilesInput> {
     run: async ({ path = '.' }) => {
       const top = await realRoot(root);
       const real = await resolveInside(top, path);
+      refuseSecret(top, { real, path }, include, true);
+      const withholds = (name: string, isFolder: boolean): boolean =>
+        isWithheld(posix.join(pathIn(top, real), name), isFolder, include);
       return withFolder(top, { real, path }, async (anchor) => {
         const found = (await readdir(anchor)).sort(byCodeUnit);
         const listed = found.slice(0, ENTRIES_MAXIMUM);
-        const entries = await Promise.all(listed.map((name) => entryOf(anchor, name)));
+        const entries = await Promise.all(listed.map((name) => entryOf(anchor, name, withholds)));
         const more = found.length - listed.length;
         return { entries, ...(more === 0 ? {} : { more }) };
       });
@@ -154,7 +164,7 @@ function listTool(root: string): ModelTool<ListFilesInput> {
   };
 }
 
-function writeTool(root: string, maxBytes: number): ModelTool<WriteFileInput> {
+function writeTool(root: string, include: readonly string[], maxBytes: number): ModelTool<WriteFileInput> {
   const z = schemas();
   return {
     description: fixedWording(
@@ -172,6 +182,7 @@ function writeTool(root: string, maxBytes: number): ModelTool<WriteFileInput> {
       }
       const top = await realRoot(root);
       const real = await resolveInside(top, path);
+      refuseSecret(top, { real, path }, include);
       if (real === top) throw new ModelVisibleError(`${shownJson(path)} is a folder`);
       await makeFolder(top, { real: dirname(real), path });
       const known = files?.get(normalize(path));
@@ -180,6 +191,29 @@ function writeTool(root: string, maxBytes: number): ModelTool<WriteFileInput> {
       return { bytes };
     },
   };
+}
+
+function pathIn(top: string, real: string): string {
+  return relative(top, real).replaceAll(sep, '/');
+}
+
+/** Checks both names, because a link may lead to a secret file, or have the name of one. */
+function refuseSecret(
+  top: string,
+  { real, path }: ResolvedPath,
+  include: readonly string[],
+  isFolder = false,
+): void {
+  const names = [pathIn(top, real), posix.join(path, '.')];
+  const secret = names.find((name) => isWithheld(name, isFolder, include));
+  if (secret === undefined) return;
+  warnOnce(
+    `fileTools has withheld ${shownJson(secret)} in ${top} from a model, because it may have secrets. To allow a file, name it in \`include\``,
+    'CADRE_FILE_WITHHELD',
+  );
+  throw new ModelVisibleError(
+    wording(`${shownJson(path)} is withheld, because it may have secrets`, { withheld: path }),
+  );
 }
 
 async function readAt(handle: FileHandle, from: number, maximum: number): Promise<Buffer> {
@@ -252,8 +286,13 @@ function lengthOfCharacter(first: number): number {
 }
 
 /** Describes an entry of a folder. Links are not followed here, but checked when they are opened. */
-async function entryOf(anchor: string, name: string): Promise<object> {
+async function entryOf(
+  anchor: string,
+  name: string,
+  withholds: (name: string, isFolder: boolean) => boolean,
+): Promise<object> {
   const status = await lstat(join(anchor, name)).catch(() => undefined);
+  if (withholds(name, status?.isDirectory() === true)) return { name, kind: 'withheld' };
   if (status?.isFile() === true) return { name, kind: 'file', bytes: status.size };
   if (status?.isDirectory() === true) return { name, kind: 'folder' };
   return { name, kind: status?.isSymbolicLink() === true ? 'link' : 'other' };

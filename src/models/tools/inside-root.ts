@@ -56,13 +56,13 @@ export async function resolveInside(top: string, path: string): Promise<string> 
 export async function withOpened<Result>(
   top: string,
   path: string,
-  use: (handle: FileHandle) => Promise<Result>,
+  use: (handle: FileHandle, real: string) => Promise<Result>,
 ): Promise<Result> {
   const real = await resolveInside(top, path);
   const handle = await openAt(real, constants.O_RDONLY | constants.O_NONBLOCK, path);
   try {
     await checkOpened(top, { handle, real, path });
-    return await use(handle);
+    return await use(handle, real);
   } catch (error) {
     throw toModelError(path, error);
   } finally {

@@ -126,10 +126,11 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
               }),
             ]
           : [];
+      const withheld = describeWithheld(version, await findPath(version, path));
       return {
         version,
         text:
-          [...shown.map(([, one]) => one).sort(), ...more].join('\n') ||
+          [...shown.map(([, one]) => one).sort(), ...more, ...withheld].join('\n') ||
           wording('[There are no files.]', { outcome: 'noFiles' }),
       };
     },
@@ -189,9 +190,20 @@ async function findPath(version: FolderVersion, given: string): Promise<string> 
   const path = await followLinks(version, given.replace(/^\/workspace(\/+|$)/, ''));
   if (path === '' || version.entries.has(path)) return path;
   checkPath(path);
+  if (version.rules.withholds(path))
+    throw refusal(
+      wording(`${given} was withheld from the upload, because it may have secrets`, { withheld: given }),
+    );
   if (version.rules.ignores(path, false))
     throw refusal(`${given} is ignored by .gitignore, so it is not versioned. Only bash can use it`);
   return path;
+}
+
+function describeWithheld({ rules }: FolderVersion, folder: string): string[] {
+  const below = rules.withheld.filter((path) => folder === '' || path.startsWith(`${folder}/`));
+  const withheld = below.slice(0, RESULTS_MAXIMUM);
+  if (withheld.length === 0) return [];
+  return [wording(`[Withheld, because they may have secrets: ${withheld.join(', ')}]`, { withheld })];
 }
 
 async function listBelow(version: FolderVersion, given: string): Promise<[string, Entry][]> {

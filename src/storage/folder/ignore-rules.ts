@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, posix, relative, resolve } from 'node:path';
 import ignore from 'ignore';
-import { isInGit } from './entries';
+import { isInGit, parentOf } from './entries';
 import { decodeText } from '../../util/files/text-file';
 import { CadreError } from '../../core/errors/failures';
 
@@ -14,15 +14,19 @@ export interface IgnoreList {
   readonly prefix: string;
   /** Patterns from the top of the repository. A later one takes precedence. */
   readonly patterns: readonly string[];
+  /** The secret files and folders that the upload has left out. Absent if there are none. */
+  readonly withheld?: readonly string[];
 }
 
 export class IgnoreRules {
   private readonly matcher = ignore({ ignorecase: false, allowRelativePaths: true });
   private readonly patterns: string[] = [];
   private readonly prefix: string;
+  private readonly secrets: Set<string>;
 
-  constructor({ prefix, patterns }: IgnoreList = { prefix: '', patterns: [] }) {
+  constructor({ prefix, patterns, withheld }: IgnoreList = { prefix: '', patterns: [] }) {
     this.prefix = prefix;
+    this.secrets = new Set(withheld);
     this.addPatterns(patterns);
   }
 
@@ -44,7 +48,30 @@ export class IgnoreRules {
   }
 
   get list(): IgnoreList {
-    return { prefix: this.prefix, patterns: this.patterns };
+    const { prefix, patterns, withheld } = this;
+    return { prefix, patterns, ...(withheld.length > 0 && { withheld }) };
+  }
+
+  get withheld(): string[] {
+    return [...this.secrets].sort();
+  }
+
+  /** Ignores `path` in all versions, so that no result replaces the local file. */
+  withhold(path: string): void {
+    this.secrets.add(path);
+  }
+
+  withholds(path: string): boolean {
+    return this.secrets.size > 0 && path !== '' && (this.secrets.has(path) || this.withholds(parentOf(path)));
+  }
+
+  /** Returns true if a line such as `!.env` names the file. A wildcard is not enough. */
+  keepsByName(path: string): boolean {
+    const { unignored } = this.matcher.test(`${this.prefix}${path}`);
+    const name = posix.basename(path);
+    const names = (line: string): boolean =>
+      line.startsWith('!') && posix.basename(line.slice(1).trimEnd()) === name;
+    return unignored && this.patterns.some(names);
   }
 
   /** Adds the `.gitignore` of `folder`, which is a path in `root`. */
@@ -53,7 +80,11 @@ export class IgnoreRules {
   }
 
   ignores(path: string, isFolder: boolean): boolean {
-    return isInGit(path) || this.matcher.ignores(`${this.prefix}${path}${isFolder ? '/' : ''}`);
+    return (
+      isInGit(path) ||
+      this.withholds(path) ||
+      this.matcher.ignores(`${this.prefix}${path}${isFolder ? '/' : ''}`)
+    );
   }
 
   private addFile(file: string, folder: string): void {

@@ -12,6 +12,8 @@ import { FolderVersion } from './version';
 export interface FolderReader {
   /** All files, links and folders, sorted by path. */
   readonly entries: readonly { readonly path: string; readonly kind: EntryKind; readonly size: number }[];
+  /** The secret files and folders that the upload has left out. They still exist in the local folder. */
+  readonly withheld: readonly string[];
   /** Returns the content of a file. It follows links inside the folder. Throws InputInvalid for any other path. */
   read(path: string): Promise<Buffer>;
   /** Writes everything to a local folder that is empty or does not exist yet. Throws InputInvalid. */
@@ -38,6 +40,7 @@ export async function openFolder(
       const { kind, size } = version.entries.get(path) as Entry;
       return { path, kind, size };
     }),
+    withheld: version.rules.withheld,
     read: async (path) =>
       Buffer.from(await version.read(findFile(version, await followLinks(version, path)))),
     async writeTo(path) {

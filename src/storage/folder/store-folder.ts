@@ -4,13 +4,19 @@ import { resolve } from 'node:path';
 import { codeOf } from '../../core/errors/error-code';
 import { CadreError, inputInvalid, isCadreError } from '../../core/errors/failures';
 import type { ArtifactReference } from '../../core/values/stored';
-import { type StoredFolder, LOCAL_PATH, isStoredFolder } from '../../core/values/stored-folder';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import {
+  type StoredFolder,
+  LOCAL_INCLUDE,
+  LOCAL_PATH,
+  isStoredFolder,
+} from '../../core/values/stored-folder';
+import { warnOfUnknown, warnOnce } from '../../util/warn-of-options';
 import type { ArtifactStore } from '../artifact-store';
 import { listDisk, readDisk } from './disk';
-import type { FileChange } from './entries';
+import { type FileChange, isInGit } from './entries';
 import { IgnoreRules } from './ignore-rules';
 import type { FolderStore } from './packs';
+import { isSecret, isWithheld, readInclude } from './secret-files';
 import { FolderVersion } from './version';
 
 /** A folder on this machine, which the client uploads. */
@@ -18,45 +24,79 @@ export interface LocalFolder {
   readonly type: 'localFolder';
 }
 
+const PATHS_SHOWN = 10;
+
 /**
- * Names a folder on this machine for a field of `folder()`. The client uploads it without `.git` and without the files
- * that `.gitignore` lists. Deleting the task deletes the upload.
+ * Names a folder on this machine for a field of `folder()`. The client uploads it without `.git`, the files that
+ * `.gitignore` lists, and secret files such as `.env`. `include`: paths of secret files to upload anyway.
+ * Deleting the task deletes the upload.
  *
  * @example
  * await client.start('fix', { bug: 'The total is wrong', repo: localFolder('./shop') });
  */
-export function localFolder(path: string): LocalFolder {
-  return { type: 'localFolder', [LOCAL_PATH]: resolve(checkGiven(path)) } as LocalFolder;
+export function localFolder(
+  path: string,
+  options: { readonly include?: readonly string[] } = {},
+): LocalFolder {
+  warnOfUnknown('localFolder', options, { include: true });
+  const include = readInclude('InputInvalid', 'localFolder', options.include);
+  return {
+    type: 'localFolder',
+    [LOCAL_PATH]: resolve(checkGiven(path)),
+    [LOCAL_INCLUDE]: include,
+  } as LocalFolder;
 }
 
 /**
- * Stores a local folder, without `.git` and without the files that `.gitignore` lists. With `base`, it stores only the
+ * Stores a local folder, without the same files as {@link localFolder}. With `base`, it stores only the
  * differences from that version, and uses its ignore rules. With `context.artifacts`, the task owns the result; with
  * `client.artifacts`, no deletion removes it. Throws InputInvalid and InputTooLarge.
  */
 export async function storeFolder(
   artifacts: Pick<ArtifactStore, 'put' | 'get'>,
   path: string,
-  options: { readonly base?: StoredFolder } = {},
+  options: { readonly base?: StoredFolder; readonly include?: readonly string[] } = {},
 ): Promise<StoredFolder> {
-  warnOfUnknown('storeFolder', options, { base: true });
+  warnOfUnknown('storeFolder', options, { base: true, include: true });
+  const include = readInclude('InputInvalid', 'storeFolder', options.include);
   const root = await findFolder(path);
   const base = options.base && (await FolderVersion.open(artifacts, checkFolder('`base`', options.base)));
   const rules = base?.rules ?? IgnoreRules.above(root);
+  const withheld: string[] = [];
+  function isLeftOut(one: string, isFolder: boolean): boolean {
+    if (include.includes(one) && isSecret(one) && !isInGit(one)) return false;
+    if (rules.ignores(one, isFolder)) return true;
+    if (!isWithheld(one, isFolder, include) || rules.keepsByName(one)) return false;
+    withheld.push(one);
+    return true;
+  }
   const listed = await listDisk(
     root,
-    (one, isFolder) => rules.ignores(one, isFolder),
+    isLeftOut,
     base ? undefined : (folder) => rules.addFolder(root, folder),
   );
+  for (const one of withheld) rules.withhold(one);
+  warnOfWithheld(path, withheld.sort());
   listed.sort((one, other) => (one.path < other.path ? -1 : 1));
   function* readChanges(): Generator<FileChange> {
     const present = new Set(listed.map((one) => one.path));
-    for (const old of base?.entries.keys() ?? []) if (!present.has(old)) yield { path: old, kind: 'removed' };
+    for (const old of base?.entries.keys() ?? [])
+      if (!present.has(old) && !rules.withholds(old)) yield { path: old, kind: 'removed' };
     for (const { path: one, kind } of listed)
       yield kind === 'folder' ? { path: one, kind } : { path: one, kind, content: readDisk(root, one, kind) };
   }
   return (await (base?.commit(readChanges()) ?? FolderVersion.create(artifacts, readChanges(), rules)))
     .reference;
+}
+
+function warnOfWithheld(folder: string, paths: readonly string[]): void {
+  if (paths.length === 0) return;
+  const shown = paths.slice(0, PATHS_SHOWN).map((path) => JSON.stringify(path));
+  const more = paths.length > PATHS_SHOWN ? ` and ${paths.length - PATHS_SHOWN} more` : '';
+  warnOnce(
+    `The upload of ${folder} leaves out files that may have secrets: ${shown.join(', ')}${more}. To upload one, name it in \`include\`, or add the line !NAME to .gitignore`,
+    'CADRE_FILE_WITHHELD',
+  );
 }
 
 /** Returns the real path of a folder. Throws InputInvalid. */

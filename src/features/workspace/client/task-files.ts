@@ -19,6 +19,8 @@ export interface TaskFiles {
   readonly version: StoredFolder;
   /** The files, links and empty folders that differ, sorted by path. */
   readonly changes: readonly ChangedFile[];
+  /** The secret files and folders that the upload has left out. `apply` and the patch never change them. */
+  readonly withheld: readonly string[];
   /** Returns the changes as a patch for `git apply`, without empty folders. Throws ArtifactMissing and OutputTooLarge. */
   patch(): Promise<string>;
   /**
@@ -46,6 +48,7 @@ export async function openTaskFiles(
     base: base.reference,
     version: version.reference,
     changes: listChanges(base.entries, version.entries),
+    withheld: version.rules.withheld,
     async patch() {
       let patch = '';
       for await (const piece of formatPatch(base, version)) {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { documentText } from './document-text';
 import { cannotRead, fileSource } from './file-source';
 import type { PlacedRow, Source } from './source';
+import { isSecret } from '../../../../storage/folder/secret-files';
 import { type FileStore, storePath } from '../../../../storage/store-file';
 
 /** Hidden files, lock files of Office, and files that operating systems add. */
@@ -39,6 +40,7 @@ async function* filesIn(root: string, folder: string, warn: Source['warn']): Asy
     if (IGNORED.test(entry.name)) continue;
     const id = join(folder, entry.name);
     if (entry.isDirectory()) yield* filesIn(root, id, warn);
+    else if (isSecret(entry.name)) warn(`${join(root, id)} is withheld, because it may have secrets`);
     else if (entry.isFile()) yield id;
     else warn(`${join(root, id)} is skipped, because it is a link or a special file`);
   }

@@ -2,6 +2,8 @@ import { type Dirent, lstatSync, readdirSync, realpathSync, statSync } from 'nod
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { CadreError } from '../../../../core/errors/failures';
 import { byCodeUnit } from '../../../../core/values/by-code-unit';
+import { isInGit } from '../../../../storage/folder/entries';
+import { isSecret } from '../../../../storage/folder/secret-files';
 import type { ListedDocument, Note } from './document';
 import { extensionOf } from './locator';
 import { isReadable } from './readers';
@@ -21,11 +23,12 @@ export interface Listing {
 /** Maximum number of entries. A larger folder was probably chosen by mistake, such as a home folder. */
 const ENTRIES_MAXIMUM = 100_000;
 const SKIPPED_FOLDERS = new Set(['node_modules']);
+const WITHHELD = 'is withheld, because it may have secrets';
 
 /**
  * Lists the documents in a folder, or in one shard of it, without opening them. Skips hidden files and
- * folders and `node_modules`. Does not follow links. A link to a place outside the folder gets a note. Runs
- * synchronously, so use it only in worker threads.
+ * folders and `node_modules`. Does not follow links. Secret files and links to a place outside the folder
+ * get a note. Runs synchronously, so use it only in worker threads.
  *
  * `folder` may also be a single document. Throws CadreError DocumentsUnreadable if it cannot be read or is
  * far too large.
@@ -38,8 +41,10 @@ export function listDocuments(folder: string, shard: Shard = WHOLE): Listing {
   const open = single === undefined ? [''] : [];
   for (let path = open.pop(); path !== undefined; path = open.pop()) {
     for (const entry of readFolder(found, path)) {
-      if (entry.name.startsWith('.')) continue;
       const inside = path === '' ? entry.name : `${path}/${entry.name}`;
+      const isWithheld = isSecret(inside, entry.isDirectory());
+      if (isWithheld && !isInGit(inside)) found.notes.push({ file: inside, problem: WITHHELD });
+      if (isWithheld || entry.name.startsWith('.')) continue;
       if (++found.entries > ENTRIES_MAXIMUM) throw tooLarge(folder);
       if (!entry.isDirectory()) {
         if (isInShard(inside, shard)) addEntry(found, entry, inside);
