@@ -26,6 +26,12 @@ const twice = defineTask({
 const chat = { description: 'Helps', model: 'openai/gpt-6-luna', trusted: true };
 const tools = {
   wire: { description: 'Pays', input, trusted: true, run: pay },
+  post: {
+    description: 'Pays, and then fails',
+    input,
+    trusted: true,
+    run: (given: { note: string }) => Promise.reject(new Error(`no receipt after ${pay(given)}`)),
+  },
   look: { description: 'Reads', input, trusted: true, effect: 'read' as const, run: pay },
   refund: { ...common, input: input.extend({ id: z.string().default(randomUUID) }), run: pay },
 };
@@ -96,6 +102,12 @@ test('a fork asks before it repeats a write without `compensate`, and so does a 
   expect(fork).toMatchObject({ paid: ['read'], asked });
   const again = await play(answers, () => cadre.client.fork(id, { at: { number: 1 } }), 'yes');
   expect(again).toMatchObject({ paid: ['read', 'a'], asked });
+});
+
+test('a fork asks before it repeats a write that paid and then threw', async () => {
+  const answers = [use('post', 'a'), use('payer', 'b')];
+  const asked = [expect.stringMatching(/tool post .* may repeat a call of the original task/)];
+  expect(await playFork(answers, answers)).toMatchObject({ paid: [], asked });
 });
 
 test('an approved call runs, and calls of other agents do not ask', async () => {
