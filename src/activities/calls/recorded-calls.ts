@@ -23,7 +23,7 @@ import { strictJson } from '../../core/values/strict-json';
 import { type Amount, type ModelUsage, NOTHING, addUsage, wholeAmounts } from '../../core/budget/usage';
 import {
   type CallEntry,
-  type CallRecord,
+  type JournalRecord,
   CallJournal,
   Overtaken,
   callIndex,
@@ -104,7 +104,7 @@ export class AttemptCalls implements RecordedCalls {
   private readonly keys = new CallKeys();
   private readonly charges: CallCharges;
   private readonly concurrent: ConcurrentCalls;
-  private readonly records = new Map<string, CallRecord>();
+  private readonly records = new Map<string, JournalRecord>();
   /** Usage of the journal's totals and of the other calls in {@link records}. Undefined until the journal is open. */
   private usage: readonly ModelUsage[] | undefined;
   /** True if this attempt has found no record for an unordered call that is not nested. */
@@ -155,7 +155,7 @@ export class AttemptCalls implements RecordedCalls {
   private async lookUp(
     key: string,
     hasNoUsage = false,
-  ): Promise<{ tries: number; known: CallRecord | undefined }> {
+  ): Promise<{ tries: number; known: JournalRecord | undefined }> {
     await this.openAndCheck();
     if (!hasNoUsage) this.options.onOpen?.();
     const tries = this.journal.countTries(key);
@@ -273,7 +273,7 @@ export class AttemptCalls implements RecordedCalls {
     if (!this.hasBegun) return NO_CALLS;
     await this.waitForEstimates();
     await Promise.all(this.journal.listUncounted().map(({ call }) => this.recall(call)));
-    const { usage, unseen, estimates } = await this.journal.tally();
+    const { usage, unseen, estimates } = await this.journal.readUsage();
     for (const [entry, estimate] of estimates) this.settleEarlier(entry, estimate);
     await this.charges.settled();
     const decisions = [...repeatedDecisions(unseen, this.journal), ...(await this.changedDecisions())];
@@ -299,7 +299,7 @@ export class AttemptCalls implements RecordedCalls {
    * Starts the call, makes it and records its result. Returns undefined if another attempt has started the
    * call.
    */
-  private async make<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<CallRecord | undefined> {
+  private async make<Result>(call: PlacedCall<Result>, entry: CallEntry): Promise<JournalRecord | undefined> {
     const at = Date.now();
     const sent = call.messages && packPrompt(call.messages(), this.journal.begun);
     const shown = omitUndefined({ at, attempt: this.options.attempt, sent });
@@ -319,7 +319,7 @@ export class AttemptCalls implements RecordedCalls {
     call: PlacedCall<Result>,
     entry: CallEntry,
     at: number,
-  ): Promise<CallRecord> {
+  ): Promise<JournalRecord> {
     const changes = this.options.recorder?.open('call', entry.call);
     const sending = changes?.collect(() => this.send(call, entry)) ?? this.send(call, entry);
     if (call.onAbort !== undefined) this.sending.add(sending);
@@ -417,7 +417,7 @@ export class AttemptCalls implements RecordedCalls {
     return begun;
   }
 
-  private async recall(key: string): Promise<CallRecord | undefined> {
+  private async recall(key: string): Promise<JournalRecord | undefined> {
     const kept = this.records.get(key);
     if (kept !== undefined) return kept;
     const record = await this.journal.recall(key);
@@ -436,7 +436,7 @@ export class AttemptCalls implements RecordedCalls {
     return entry !== undefined && !(await this.journal.isMarkedUnpaid(entry));
   }
 
-  private keep(key: string, record: CallRecord, isNew: boolean): void {
+  private keep(key: string, record: JournalRecord, isNew: boolean): void {
     if (this.records.has(key)) return;
     this.records.set(key, record);
     if (record.usage !== undefined && !this.journal.isCounted(key, record.try))
@@ -516,11 +516,11 @@ function roundUp<Given extends Amount>(given: Given, what: string, { name }: { n
  * Returns a JSON copy of the record, so that every attempt returns the same result. Throws
  * AgentOutputInvalid.
  */
-function copyAsJson<Result>(record: CallRecord, { kind, name }: Call<Result>): CallRecord {
+function copyAsJson<Result>(record: JournalRecord, { kind, name }: Call<Result>): JournalRecord {
   try {
     // Only results of tools are checked strictly, because an agent cannot correct the answer of a provider.
     const json = kind === 'tool' ? strictJson(record) : JSON.stringify(record);
-    return JSON.parse(json ?? 'null') as CallRecord;
+    return JSON.parse(json ?? 'null') as JournalRecord;
   } catch (cause) {
     const [reason = ''] = failureInfo(cause).message.split('\n');
     throw new CadreError(

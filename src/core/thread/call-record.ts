@@ -3,7 +3,7 @@
  * foreign ids or missing signatures, but all accept text. Stored threads and cassettes have this format, so it must not change.
  */
 
-export interface CallRecord {
+export interface CallAsText {
   readonly tool: string;
   readonly input: string;
   /** The output or the error, with its untrusted marks. */
@@ -11,7 +11,7 @@ export interface CallRecord {
   readonly isError: boolean;
 }
 
-export interface FoundRecord extends CallRecord {
+export interface FoundRecord extends CallAsText {
   readonly index: number;
   readonly text: string;
 }
@@ -22,7 +22,7 @@ const MARKED = String.raw`<untrusted id="(?<id>\w+)".*?</untrusted id="\k<id>">`
 const RECORD = new RegExp(String.raw`(?<=^|\n\n)${HEAD}(?<result>${MARKED}|.*?)\](?=\n\n|$)`, 'gs');
 const ONLY_MARKED = new RegExp(`^${MARKED}$`, 's');
 
-export function formatCallRecord({ tool, input, result, isError }: CallRecord): string {
+export function formatCallRecord({ tool, input, result, isError }: CallAsText): string {
   return `[Record of an earlier call of ${tool} with ${input}. ${isError ? 'Error' : 'Result'}:\n${result}]`;
 }
 

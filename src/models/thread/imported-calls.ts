@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AssistantModelMessage, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
 import { isRecord, parseJson } from '../../core/values/json';
 import {
-  type CallRecord,
+  type CallAsText,
   escapeResult,
   findCallRecords,
   formatCallRecord,
@@ -81,9 +81,9 @@ export class ImportedCalls {
     return content.length === 0 ? messages : [...messages, { ...answer, content }];
   }
 
-  private split(part: AnswerPart): (AnswerPart | CallRecord)[] {
+  private split(part: AnswerPart): (AnswerPart | CallAsText)[] {
     if (part.type !== 'text') return [part];
-    const pieces: (AnswerPart | CallRecord)[] = [];
+    const pieces: (AnswerPart | CallAsText)[] = [];
     let start = 0;
     for (const record of findCallRecords(part.text).filter(({ text }) => this.records.has(text))) {
       const end = record.index - SEPARATOR.length;
@@ -140,7 +140,7 @@ export class ImportedCalls {
   }
 }
 
-function toToolParts(record: CallRecord, toolCallId: string): [ToolCallPart, ToolResultPart] {
+function toToolParts(record: CallAsText, toolCallId: string): [ToolCallPart, ToolResultPart] {
   const call = { toolCallId, toolName: record.tool };
   // A long input was truncated, and is no longer JSON.
   const parsed = parseJson(record.input, record.input);

@@ -74,7 +74,7 @@ interface BegunEntry extends CallEntry {
 }
 
 /** The result of a call. */
-export interface CallRecord {
+export interface JournalRecord {
   readonly result?: unknown;
   /** @internal The changes that the call has made to knowledge. See `activities/crdt/callback-changes.ts`. */
   readonly changes?: Stored;
@@ -85,7 +85,7 @@ export interface CallRecord {
   readonly try: number;
 }
 
-interface Tally {
+interface JournalUsage {
   readonly usage: ModelUsage[];
   /** Entries of the calls that have no result, and may have been paid. */
   readonly unseen: CallEntry[];
@@ -123,7 +123,7 @@ export class CallJournal {
   private readonly triesBy = new Map<string, number[]>();
   private readonly firstAt = new Map<string, CallEntry>();
   private readonly overtaken = new Set<string>();
-  private readonly results = new Map<string, CallRecord>();
+  private readonly results = new Map<string, JournalRecord>();
   private readonly unpaid = new Set<string>();
   private known: KnownRecords = new Map();
   private totals = NO_TOTALS;
@@ -194,8 +194,8 @@ export class CallJournal {
     return written;
   }
 
-  async recall(call: string): Promise<CallRecord | undefined> {
-    const record = this.results.get(call) ?? ((await this.read(call)) as CallRecord | undefined);
+  async recall(call: string): Promise<JournalRecord | undefined> {
+    const record = this.results.get(call) ?? ((await this.read(call)) as JournalRecord | undefined);
     if (record !== undefined) this.results.set(call, record);
     return record;
   }
@@ -204,11 +204,11 @@ export class CallJournal {
    * Stores the result of a call, which must be plain JSON. Returns the stored record, which is that of another
    * attempt if it was first.
    */
-  async record(call: string, record: CallRecord): Promise<CallRecord> {
+  async record(call: string, record: JournalRecord): Promise<JournalRecord> {
     const content = Buffer.from(JSON.stringify(record));
     const stored = await this.write(call, content);
     // A store may return a copy.
-    const standing = content.equals(stored) ? record : (this.parse(call, stored) as CallRecord);
+    const standing = content.equals(stored) ? record : (this.parse(call, stored) as JournalRecord);
     this.results.set(call, standing);
     return standing;
   }
@@ -250,7 +250,7 @@ export class CallJournal {
   /** Returns undefined unless the call of this entry was aborted, and its worker lived to record that. */
   async readEstimate(entry: CallEntry): Promise<ModelUsage | undefined> {
     if (entry.kind !== 'model') return undefined;
-    const record = (await this.read(estimateName(entry))) as Pick<CallRecord, 'usage'> | undefined;
+    const record = (await this.read(estimateName(entry))) as Pick<JournalRecord, 'usage'> | undefined;
     return record?.usage;
   }
 
@@ -271,7 +271,7 @@ export class CallJournal {
   }
 
   /** Returns the usage of all calls. Calls without a result count with their estimate, or else their reservation. */
-  async tally(): Promise<Tally> {
+  async readUsage(): Promise<JournalUsage> {
     await this.open();
     const { totalUsage } = this;
     const entries = this.listUncounted();
@@ -295,7 +295,7 @@ export class CallJournal {
   }
 
   async usage(): Promise<ModelUsage[]> {
-    return (await this.tally()).usage;
+    return (await this.readUsage()).usage;
   }
 
   private uncountedIndexes(): number[] {
@@ -304,7 +304,7 @@ export class CallJournal {
   }
 
   /** Returns the result of this try, if it has been read or written. */
-  private resultOf({ call, try: number }: CallEntry): CallRecord | undefined {
+  private resultOf({ call, try: number }: CallEntry): JournalRecord | undefined {
     const record = this.results.get(call);
     return record?.try === number ? record : undefined;
   }

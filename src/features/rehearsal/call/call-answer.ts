@@ -3,7 +3,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import type { LanguageModelV3Content } from '@ai-sdk/provider';
 import { readAnswerText } from '../../../models/output/answer-text';
 import type { ToolRights } from '../../../models/tools/tool-types';
-import type { CallRecord } from '../../../storage/calls/call-journal';
+import type { JournalRecord } from '../../../storage/calls/call-journal';
 import type { CallAnswer } from './types';
 
 /** Returns no parts for a result of another form, such as an embedding. */
@@ -15,7 +15,7 @@ export function readContent(result: unknown): LanguageModelV3Content[] {
 /** Tool inputs stay as the model sent them. */
 export function toCallAnswer(
   model: string,
-  { result, usage }: Pick<CallRecord, 'result' | 'usage'>,
+  { result, usage }: Pick<JournalRecord, 'result' | 'usage'>,
   rights?: (tool: string) => ToolRights,
 ): CallAnswer {
   const content = readContent(result);

@@ -9,7 +9,7 @@ import { readKey, recordsOf } from '../../../core/task/usage';
 import { readBallotStep } from '../../../core/task/vote';
 import { FileContents } from '../../../models/prompts/file-parts';
 import type { ArtifactStore } from '../../../storage/artifact-store';
-import { type CallEntry, CallJournal, type CallRecord } from '../../../storage/calls/call-journal';
+import { type CallEntry, CallJournal, type JournalRecord } from '../../../storage/calls/call-journal';
 import type { CallStore } from '../../../storage/calls/call-places';
 import {
   type LoopState,
@@ -35,7 +35,7 @@ export interface TaskRecord {
 
 export interface AnsweredCall {
   readonly entry: CallEntry;
-  readonly record: CallRecord;
+  readonly record: JournalRecord;
 }
 
 /** A conversation just before one of its calls. */
