@@ -43,7 +43,10 @@ beforeAll(async () => {
   const log = task.newRecord();
   const worker = { ...stores, full: true, accounts: undefined, recordOfRow: () => log };
   await executeRun(task.newRun(log, { ...worker, functions: new FunctionCache() }), log.state, true);
-  ({ state } = log);
+  // In a turn, no other step has called the agent that answers.
+  const { plan } = log.state;
+  const steps = (plan?.steps ?? []).flatMap(({ call, ...step }) => (call ? [step] : []));
+  state = { ...log.state, plan: { ...plan, steps } } as TaskState;
 });
 
 interface Shape {
