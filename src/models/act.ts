@@ -12,6 +12,7 @@ import { type CheckedAgent, readChecked } from './checked-agent';
 import { converse } from './conversation';
 import { resolveHandoffs } from './delegation/delegates';
 import { Delegation } from './delegation/delegation';
+import { openHistory } from './gate/open-history';
 import { followRole } from './prompts/follow-role';
 import { withHandedFiles } from './delegation/handed-conversation';
 import type { Answer, LoopSettings, Reading } from './loop/conversation-options';
@@ -58,7 +59,7 @@ export async function openAgent<Input, Output>(
   const attempt = readAttemptState(context);
   const transcript = new StepTranscript(context, { name, input });
   const tools = new ToolRun(transcript.context, attempt, name);
-  const { parts, agentTools, workspace, doubts } = await openParts({
+  const setup = {
     agent,
     replaced: listReplaced(name, attempt),
     input,
@@ -69,7 +70,9 @@ export async function openAgent<Input, Output>(
     transcript,
     tools,
     outputParagraphs: asked?.paragraphs ?? [],
-  });
+  };
+  const { parts, agentTools, workspace, doubts } = await openParts(setup);
+  tools.history = await openHistory(setup, agentTools);
   const { settings, ...loop } = agentTools.loop;
   tools.trustsTool = (tool) => loop.rights(tool).trusted === true;
   if (attempt.restarted !== undefined) {

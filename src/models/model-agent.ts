@@ -176,6 +176,8 @@ export function modelAgent<Input, Output>(
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);
+  if (definition.parallelWrites !== undefined && typeof definition.parallelWrites !== 'boolean')
+    throw invalid(definition.name, 'parallelWrites', 'true or false', definition.parallelWrites);
   if (definition.prompt !== undefined && typeof definition.prompt !== 'function')
     throw invalid(definition.name, 'prompt', 'a function of the input', definition.prompt);
   if (definition.prepare !== undefined && typeof definition.prepare !== 'function')
@@ -337,5 +339,6 @@ const OWN_FIELDS = [
   'handoffs',
   'calls',
   'check',
+  'parallelWrites',
   'board',
 ] as const;

@@ -86,6 +86,11 @@ interface Common<Input, Output, Handoff, Prompted, Chosen, Added>
     work: CheckedWork & { readonly input: NoInfer<Input> },
   ): string | undefined | Promise<string | undefined>;
   /**
+   * Lets the write tools of one answer overlap, unless they ask a person. Default false: each starts when the calls
+   * before it have ended, and none runs after one has failed.
+   */
+  readonly parallelWrites?: boolean;
+  /**
    * Maximum number of model calls per step, including repairs. The last of several calls has no tools, so that the model
    * answers. Default 20; 1 to 10,000. A higher step count in the `stopWhen` of a `ToolLoopAgent` replaces the default.
    * `stopWhen` always applies, so it can end the loop earlier. A value above 25 also raises the limit of handoffs, up to 100.

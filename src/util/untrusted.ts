@@ -48,12 +48,13 @@ export function holdsMarks(prompt: string): boolean {
   return /<untrusted id=\\*"[0-9a-f]{16}0?\\*" from=\\*"/.test(prompt);
 }
 
-/** Returns the text between the marks if `value` is one marked text, and otherwise `value`. Drops a delegate's report. */
+/** Returns the text between the marks if `value` is one marked text, and otherwise `value`. Drops a report or a note after it. */
 export function withoutMarks<Value>(value: Value): Value {
   if (typeof value !== 'string') return value;
   const [text] = splitReportLine(value);
-  return (/^<untrusted id="(\w+)" from="[^"]*">\n(.*)\n<\/untrusted id="\1">$/s.exec(text)?.[2] ??
-    text) as Value;
+  return (/^<untrusted id="(\w+)" from="[^"]*">\n(.*)\n<\/untrusted id="\1">(?:\n\[[^\n]*\])?$/s.exec(
+    text,
+  )?.[2] ?? text) as Value;
 }
 
 /** Returns the same id for the same text, so that a retry sends the same prompt. */

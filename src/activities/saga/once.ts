@@ -38,6 +38,8 @@ export interface OnceOptions<Result> {
    * connection. The next attempt then runs the effect again. Default: always false.
    */
   notApplied?: (error: unknown) => boolean;
+  /** @internal True if a model repeats a tool call that threw. Its effects then have the names of the first try. */
+  isSecondTry?: true;
 }
 
 export type Reconciled<Result> = { done: true; result: Result } | { done: false };
@@ -80,7 +82,7 @@ export function makeOnce(scope: OnceScope): Once {
   const last = new LastEffect(scope);
   return async (name, run, options = {}) => {
     checkEffect(name, run);
-    if (taken.has(name)) {
+    if (taken.has(name) && !options.isSecondTry) {
       throw new CadreError(
         'EffectInvalid',
         `The effect "${name}" has already run in this attempt: use a different name for each effect`,

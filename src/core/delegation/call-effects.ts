@@ -6,6 +6,7 @@ import { willBeUndone } from '../task/replacement';
 import { omitUndefined } from '../values/omit-undefined';
 import type { CallTally, RemainingCall } from './call-tally';
 import { callersOf, callsOf, isHandoff, subtreeOf } from './call-tree';
+import { addAgent } from './handed-calls';
 import type { CallRecord } from './types';
 
 const HANDED_WRITES_MAXIMUM = 50;
@@ -44,12 +45,18 @@ export function findHandedTallies(state: TaskState, step: Step): readonly CallTa
   return undefined;
 }
 
-/** Returns the writes of the agents that have handed this conversation on. See `CallOrigin.writes`. */
+/** Returns the writes and refusals of the agents that have handed this conversation on, in their order. See `CallOrigin.writes`. */
 export function findHandedWrites(state: TaskState, step: Step): readonly string[] | undefined {
   const path = [step, ...callersOf(state, step.id)];
   const start = path.findIndex((one) => !isHandoff(one));
-  const writes = path.slice(0, start).flatMap(({ call }) => call?.writes ?? []);
-  return writes.length === 0 ? undefined : writes.slice(0, HANDED_WRITES_MAXIMUM);
+  const writes = path
+    .slice(0, start)
+    .map(({ call }, index) =>
+      (call?.writes ?? []).map((write) => addAgent(write, actorOf(state, path[index + 1] as Step))),
+    )
+    .toReversed()
+    .flat();
+  return writes.length === 0 ? undefined : writes.slice(-HANDED_WRITES_MAXIMUM);
 }
 
 function hasNeverBegun(state: TaskState, { id }: Step): boolean {

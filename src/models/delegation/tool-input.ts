@@ -23,7 +23,11 @@ export function toolInput(
   agent: Pick<AnyAgent, 'name' | 'input'>,
   isHandoff: boolean,
   workspace?: { readonly version: StoredFolder },
-): { readonly inputSchema: Schema; readonly inputOf: (given: unknown) => unknown } {
+): {
+  readonly inputSchema: Schema;
+  readonly inputOf: (given: unknown) => unknown;
+  readonly takesWorkspace: boolean;
+} {
   const takesAnything = agent.input['~standard'].vendor === ANYTHING['~standard'].vendor;
   const { kind, json = {} } = convertOrWarn(agent.input, `the input of "${agent.name}"`);
   const { $schema: _draft, ...own }: JsonSchema = takesAnything ? REQUEST : json;
@@ -47,7 +51,7 @@ export function toolInput(
       return result.success ? { success: true, value } : result;
     },
   });
-  return { inputSchema, inputOf };
+  return { inputSchema, inputOf, takesWorkspace: field !== undefined };
 }
 
 /** Makes the references of a recursive schema point into the field `input`. */

@@ -10,12 +10,16 @@ import { refuseAtLimit } from './limit-rule';
 import { askInFork, askInReplacement, reuseInReplacement } from './restart-rules';
 import { applyTrust } from './trust-rule';
 import type { GateFacts, Rule, Terms, Verdict } from './types';
+import { guardEqualWrite, refuseAfterFailure, refuseAfterNo } from './write-rules';
 
 const RULES: readonly Rule[] = [
   applyTrust,
   refuseByCalls,
   refuseAtLimit,
+  refuseAfterNo,
+  refuseAfterFailure,
   reuseInReplacement,
+  guardEqualWrite,
   askInFork,
   askInReplacement,
   askByApproval,

@@ -1,4 +1,5 @@
 /** Connects the pure gate to a conversation: collects the facts that all calls have, and counts or logs the verdict. */
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { wording } from '../../util/wording';
 import type { ToolSlot } from '../loop/open-step';
 import type { ToolRun } from '../tools/tool-run';
@@ -27,8 +28,15 @@ export function passGate(tools: ToolRun, { slot, reusedKey, ...call }: GatedCall
   return verdict;
 }
 
-/** Logs that a call of `tool` does not run. Returns the error for the model. */
-export function refuseCall(tools: ToolRun, tool: string, { reason, rationale, message }: Refusal): Error {
+/** Logs that a call does not run. Returns the error for the model. */
+export function refuseCall(
+  tools: ToolRun,
+  { name: tool, toolCallId }: { readonly name: string; readonly toolCallId: string },
+  { reason, rationale, message }: Refusal,
+): Error {
+  const isDenied = reason === 'no' || reason === 'earlierNo' || undefined;
+  const isSkipped = reason === 'earlierNo' || reason === 'earlierFailure' || undefined;
+  tools.log.note(toolCallId, omitUndefined({ isDenied, isSkipped }));
   tools.isTaskFull ||= reason === 'size';
   tools.noteRefusal(tool);
   tools.context.decide({ type: 'toolRefused', rationale });

@@ -1,6 +1,6 @@
 /** What the gate knows about a call, and what it can decide. All of it is plain data. */
 import type { CallLimit } from '../../core/delegation/types';
-import type { BegunTool, ToolNames } from '../../storage/transcript/entries';
+import type { BegunTool, EndedCall, ToolNames } from '../../storage/transcript/entries';
 import type { ToolRights } from '../tools/tool-types';
 
 export interface GateFacts {
@@ -21,6 +21,8 @@ export interface GateFacts {
   readonly untrusted?: Untrusted | undefined;
   /** Present if the agent has the option `calls` or `check`. */
   readonly count?: CallRoom | undefined;
+  /** Present if a model has made the call. */
+  readonly history?: History | undefined;
   /** The limit of the task that the step of a delegate or a handoff would exceed. */
   readonly limit?: CallLimit | undefined;
   /** True for a handoff to an agent that has had the conversation, if no agent has worked since. */
@@ -29,6 +31,32 @@ export interface GateFacts {
   readonly wasUsedBeforeFork?: boolean | undefined;
   /** Present if a replaced agent has used the tool. `hasResult`: it has completed the same call. */
   readonly replaced?: { readonly hasResult: boolean } | undefined;
+}
+
+/** The calls before this one. */
+export interface History {
+  /** True if this call counts as a write: a write tool, or a delegate that can write. */
+  readonly isWrite: boolean;
+  /** Hash of this call's input. */
+  readonly input: string;
+  /** The version of the agent's workspace, if it has one. */
+  readonly workspace?: string | undefined;
+  /** The ended calls in their order, including `waited`. */
+  readonly calls: readonly EarlierCall[];
+  /** The calls of its own answer that it has waited for. */
+  readonly waited: readonly EarlierCall[];
+  /** Number of `calls` before a person's latest message. */
+  readonly messageAt: number;
+}
+
+export interface EarlierCall extends Omit<EndedCall, 'answer'> {
+  readonly isWrite: boolean;
+  /** True if the program tolerates a failure of its tool. */
+  readonly isTolerated?: boolean;
+  /** Present if another agent made it before a handoff. Its tool may have only the same name. */
+  readonly isOfOtherAgent?: true;
+  /** Present if a replaced turn has left it without a known outcome. */
+  readonly isUncertain?: true;
 }
 
 export interface Untrusted {
@@ -42,6 +70,8 @@ export interface Untrusted {
 export interface CallRoom {
   readonly min: number;
   readonly max: number;
+  /** True if `min` needs more completed calls. */
+  readonly isUnmet?: boolean;
   /** True if the call fits under `max`, or already counts towards it. */
   readonly fits: boolean;
   /** The calls that all `min` still need, as text. For a tool or a delegate, those of its answer are left out. */
@@ -53,7 +83,8 @@ export type Terms = Omit<BegunTool, keyof ToolNames | 'input'>;
 
 export interface Refusal {
   readonly kind: 'refuse';
-  readonly reason: 'trust' | 'calls' | CallLimit;
+  /** `no`: a person has refused an equal call. `earlierNo`, `earlierFailure`: a write of its answer did not complete. */
+  readonly reason: 'trust' | 'calls' | CallLimit | 'no' | 'earlierNo' | 'earlierFailure';
   /** The sentence for the task's log. */
   readonly rationale: string;
   /** The error that the model gets. */
@@ -63,10 +94,10 @@ export interface Refusal {
 /** The opinion of one rule. */
 export type Ruling =
   | Refusal
-  | { readonly kind: 'reuse'; readonly reason: 'replacement' }
+  | { readonly kind: 'reuse'; readonly reason: 'replacement' | 'repeat' }
   | {
       readonly kind: 'ask';
-      readonly reason: 'trust' | 'approval' | 'fork' | 'replacement' | 'stored';
+      readonly reason: 'trust' | 'approval' | 'fork' | 'replacement' | 'repeat' | 'stored';
       readonly terms: Terms;
     };
 

@@ -1,7 +1,8 @@
-/** The two definitions on which the rules for failed, repeated and overlapping calls rest. */
+/** The definitions on which the rules for failed, repeated and overlapping calls rest. */
 import { canonicalJson } from '../../core/values/json';
 import { digest } from '../../util/digest';
 import type { ToolRights } from '../tools/tool-types';
+import type { EarlierCall } from './types';
 
 /** Returns true if a tool counts as a write. The trust rule must not use this, because it believes an MCP server. */
 export function countsAsWrite({ effect, readOnlyHint }: ToolRights): boolean {
@@ -11,4 +12,25 @@ export function countsAsWrite({ effect, readOnlyHint }: ToolRights): boolean {
 /** Returns the hash of a call's input. Two calls of an agent are equal if their tools and these hashes are. */
 export function hashInput(input: unknown): string {
   return digest(canonicalJson(input ?? null), 10);
+}
+
+/** Returns true if a call has completed, and may have changed the outside world. */
+export function isCompletedWrite({ isWrite, outcome, isIdle, isRepeat }: EarlierCall): boolean {
+  return isWrite && outcome === 'done' && !isIdle && !isRepeat;
+}
+
+/** Returns the name under which a replaced turn lists a call of a tool without `compensate`. `id`: see `ToolNames`. */
+export function identifyToolCall(agent: string, id: string): string {
+  const [hash] = id.split('-');
+  return `${agent}/${hash}`;
+}
+
+/** Like {@link identifyToolCall}, for a delegate or the agent of a tool with `compensate`. */
+export function identifyStepCall(agent: string, input: unknown): string {
+  return `${agent} ${hashInput(input)}`;
+}
+
+/** Returns the idempotency key of a tool's call. `action`: the key of its step. */
+export function makeToolCallKey(action: string, id: string): string {
+  return `${action}/tool-${id}`;
 }

@@ -1,5 +1,7 @@
 /** Notes how each call of a write tool or a delegate has ended, for the warnings of its step. */
 import type { ModelMessage, ToolResultPart } from 'ai';
+import type { CallOutcome as RecordedOutcome } from '../../core/delegation/classify-call';
+import { formatHandedCall } from '../../core/delegation/handed-calls';
 import type { CallRecord } from '../../core/delegation/types';
 import type { CallOutcome } from '../../core/delegation/work-report';
 import { omitUndefined } from '../../core/values/omit-undefined';
@@ -17,13 +19,8 @@ export interface JudgedResult {
   readonly outcome: CallOutcome;
 }
 
-/** The state of a task has these writes for each handoff. */
-const WRITES_PER_HANDOFF = 10;
-
-/** Returns a text that is the same for equal calls. */
-export function identifyCall({ name, input }: EndedCall): string {
-  return `${name} ${input}`;
-}
+/** The state of a task has these calls for each handoff. */
+const CALLS_PER_HANDOFF = 25;
 
 export class CallLog {
   readonly calls: EndedCall[] = [];
@@ -44,19 +41,38 @@ export class CallLog {
     const isIdle = 'output' in result && hasNoWrite;
     this.note(slot.call.toolCallId, {
       hasRun: true,
-      ...(refused && { outcome: 'refused' }),
+      ...(refused && { outcome: 'refused', isDenied: true }),
       ...('failure' in result && leavesWork && { lasting: true }),
       ...(isIdle && { isIdle }),
       ...omitUndefined({ warnings }),
     });
   }
 
-  /** Returns the latest completed calls that may have written, as {@link identifyCall} names them. */
-  listLatestWrites(counts: (name: string) => boolean): string[] {
-    const writes = this.calls.filter(
-      ({ name, outcome, isIdle }) => name !== undefined && outcome === 'done' && !isIdle && counts(name),
-    );
-    return writes.slice(-WRITES_PER_HANDOFF).map(identifyCall);
+  /** Notes the outcome of a call that has not run as a step. */
+  noteOutcome(toolCallId: string, outcome: RecordedOutcome): void {
+    if (outcome.kind === 'threw') this.note(toolCallId, { lasting: true });
+    if (outcome.kind !== 'refused') return;
+    this.note(toolCallId, { outcome: 'refused', ...(outcome.by === 'person' && { isDenied: true }) });
+  }
+
+  /** Returns the facts about a call of the open answer. */
+  readFacts(toolCallId: string, outcome: CallOutcome): CallFacts & { readonly outcome: CallOutcome } {
+    const { isDenied, isSkipped, ...facts } = this.facts.get(toolCallId) ?? {};
+    // Some servers give several calls one id, so the facts may be those of another call.
+    if (outcome === 'done') return { ...facts, outcome };
+    return { outcome, ...facts, ...omitUndefined({ isDenied, isSkipped }) };
+  }
+
+  /** Returns the latest calls that have written, or that a person has refused, for a handoff. */
+  listForHandoff(isWrite: (name: string) => boolean): string[] {
+    const handed = this.calls.flatMap(({ name, input, outcome, isIdle, isRepeat, isDenied, isSkipped }) => {
+      const isRefused = isDenied === true && !isSkipped;
+      const hasWritten = name !== undefined && isWrite(name) && outcome === 'done' && !isIdle && !isRepeat;
+      return name !== undefined && (isRefused || hasWritten)
+        ? [formatHandedCall({ name, input, isRefused })]
+        : [];
+    });
+    return handed.slice(-CALLS_PER_HANDOFF);
   }
 
   /** Adds the results of an answer. `matters`: false for a tool that only reads. */
@@ -73,16 +89,27 @@ export class CallLog {
       // Some servers give several calls one id, so each input is used once.
       const [call] = index < 0 ? [] : inputs.splice(index, 1);
       const onlyReads = name !== undefined && !matters(name);
-      // A read counts only if it corrects a misspelled name.
+      const facts = this.readFacts(result.toolCallId, outcome);
+      if (onlyReads && facts.isDenied) {
+        this.calls.push({
+          name,
+          input: hashInput(call?.input),
+          outcome,
+          answer,
+          isDenied: true,
+          isRead: true,
+        });
+        continue;
+      }
+      // Any other read counts only if it corrects a misspelled name.
       if (onlyReads && (outcome !== 'done' || misspelled.length === 0)) continue;
       const input = hashInput(call?.input);
       if (onlyReads && !misspelled.some((one) => one.input === input)) continue;
       this.calls.push({
         ...omitUndefined({ name }),
         input,
-        outcome,
         answer,
-        ...this.facts.get(result.toolCallId),
+        ...facts,
       });
     }
     this.facts.clear();

@@ -1,4 +1,5 @@
 /** Recognises a dropped call. `dropped-call.ts` defines the term, and sends such an answer back. */
+import { parseHandedCall } from '../../core/delegation/handed-calls';
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { HoldTest } from '../streams/live-answers';
 import { hasFinalText, readAnswerText } from '../output/answer-text';
@@ -31,7 +32,9 @@ export function listTools({ settings, delegation }: Conversing<unknown>): string
 
 /** Returns the agent's own tools that have completed a write before a handoff gave it the conversation. */
 export function listHandedTools(conversation: Conversing<unknown>): string[] {
-  const names = (conversation.attempt.handedWrites ?? []).map((write) => write.split(' ')[0]);
+  const names = (conversation.attempt.handedWrites ?? [])
+    .map(parseHandedCall)
+    .flatMap(({ name, isRefused }) => (isRefused ? [] : [name]));
   return listTools(conversation).filter((tool) => names.includes(tool));
 }
 

@@ -12,6 +12,7 @@ import { isQuestionFailure } from '../../core/task/questions';
 import type { ModelCalls } from '../call/call-model';
 import { moreOutputTokens } from '../cost/output-tokens';
 import { withFileChecks } from '../file-names/check-files';
+import { withOrder } from '../gate/answer-order';
 import { mergeProviderOptions } from '../providers/provider-options';
 import { ImportedCalls } from '../thread/imported-calls';
 import {
@@ -232,7 +233,11 @@ export class LoopRun {
       messages,
       maxRetries: 0,
       model: await models.wrap(settings.model),
-      tools: tools && mapTools(tools, (tool) => this.interruption.wrap(tool)),
+      tools:
+        tools &&
+        mapTools(tools, (tool, name) =>
+          this.interruption.wrap(withOrder(name, tool, () => conversation.tools.order)),
+        ),
       instructions: withParagraphs(settings.instructions, paragraphs),
       output: settings.output && withoutParsing(settings.output),
       stopWhen: ({ steps }: { steps: Answer[] }) => this.mustStop(steps.at(-1) as Answer),

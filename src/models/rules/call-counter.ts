@@ -123,6 +123,7 @@ export class CallCounter {
     return {
       min,
       max,
+      isUnmet: this.countMissing(name) > 0,
       fits: isCounted || taken < max,
       missing: this.describeMissing(isHandoff ? [] : names),
     };

@@ -1,4 +1,4 @@
-/** Finds the signs of missing or doubled work in the calls of a conversation. They are in its transcript, so all attempts agree. */
+/** Finds the signs of missing work in the calls of a conversation. They are in its transcript, so all attempts agree. */
 import { listReplacedDoubts } from '../../activities/attempt/replaced-doubts';
 import {
   type Doubt,
@@ -12,7 +12,6 @@ import { listEndings } from '../../core/task/warnings';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
 import type { Delegates } from '../delegation/delegates';
-import { identifyCall } from '../loop/call-log';
 import type { CheckedWork } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
 
@@ -27,7 +26,9 @@ export interface DoubtSource extends Pick<Conversing<unknown>, 'attempt' | 'tran
 export function findDoubts(source: DoubtSource): Doubt[] {
   const { transcript, tools } = source;
   // The model sees and corrects its failed edits and commands, and runs the same command many times.
-  const calls = tools.log.calls.filter(({ name }) => name === undefined || !tools.workspace?.has(name));
+  const calls = tools.log.calls.filter(
+    ({ name, isRead }) => !isRead && (name === undefined || !tools.workspace?.has(name)),
+  );
   return limitDoubts([
     ...(transcript.state.hasDroppedCall ? [{ kind: 'droppedCall' as const }] : []),
     ...findSilence(source),
@@ -35,7 +36,6 @@ export function findDoubts(source: DoubtSource): Doubt[] {
     ...findUnlogged(source),
     ...findIdle(source, calls),
     ...findUncertain(source, calls),
-    ...findRepeated(source, calls),
     ...findReplaced(source, calls),
   ]);
 }
@@ -126,27 +126,6 @@ function findUncertain({ tools, mayWrite }: DoubtSource, calls: readonly EndedCa
     if (name === undefined || !lasting || !mayWrite(name) || tools.isDroppedWithAgent(name)) return [];
     return [{ kind: 'uncertainWrite', name }];
   });
-}
-
-function findRepeated({ attempt, tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
-  const countRequired = (name: string): number => tools.counter?.rules.get(name)?.min ?? 0;
-  // An agent that has yet to make a required call does not repeat that of another agent.
-  const wasMissing = (name: string): boolean =>
-    (attempt.handedTallies?.find((one) => one.name === name)?.completed ?? 0) < countRequired(name);
-  const countHanded = (name: string, key: string): number =>
-    wasMissing(name) ? 0 : (attempt.handedWrites ?? []).filter((one) => one === key).length;
-  const counts = new Map<string, { readonly name: string; readonly times: number }>();
-  for (const call of calls) {
-    const { name, outcome, isIdle } = call;
-    if (name === undefined || outcome !== 'done' || isIdle) continue;
-    // A memory keeps a fact once.
-    if (!mayWrite(name) || tools.isDroppedWithAgent(name)) continue;
-    const key = identifyCall(call);
-    const before = counts.get(key)?.times ?? countHanded(name, key);
-    counts.set(key, { name, times: before + 1 });
-  }
-  const repeated = [...counts.values()].filter(({ name, times }) => times > Math.max(1, countRequired(name)));
-  return repeated.map((one) => ({ kind: 'repeatedWrite', ...one }));
 }
 
 function findReplaced({ attempt, tools, names }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {

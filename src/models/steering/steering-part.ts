@@ -36,7 +36,7 @@ export class SteeringPart implements AgentPart {
     return { steering: this.steering.state };
   }
 
-  async beforeRound({ transcript }: Conversing<unknown>, followsStart: boolean): Promise<void> {
+  async beforeRound({ transcript, tools }: Conversing<unknown>, followsStart: boolean): Promise<void> {
     const { steering } = this;
     const isDue = steering.isDue || (await steering.check({ isEmpty: followsStart && this.isEmptyAtStart }));
     if (!isDue) return;
@@ -46,6 +46,7 @@ export class SteeringPart implements AgentPart {
       repairs: 0,
       before: undefined,
       sentBack: undefined,
+      messageAt: tools.log.calls.length || undefined,
     });
   }
 

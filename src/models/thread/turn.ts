@@ -12,6 +12,7 @@ import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { partWriterOf } from '../../activities/streams/part-writer';
 import { CadreError } from '../../core/errors/failures';
 import type { History, Reply, SentText, StartedTurn } from '../../core/thread/records';
+import type { ReplacedWrite } from '../../core/thread/replaced-write';
 import { toEndingFields } from '../../core/thread/stop-reason';
 import { ANSWER_STEP } from '../../core/thread/turn';
 import { isTurn, turnOfTask } from '../../core/thread/turn-of-task';
@@ -78,6 +79,10 @@ export class Turn<Input> {
       : await Promise.all([records.start.read(), records.message.read()]);
     if (start?.kind !== 'started' || sent === undefined) throw missingRecords(id);
     return new Turn(speaker, input, context, records, start, sent);
+  }
+
+  get replacedWrites(): readonly ReplacedWrite[] {
+    return this.start.replacedWrites ?? [];
   }
 
   /** The version of the workspace after the turn before. */

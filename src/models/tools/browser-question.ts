@@ -1,7 +1,7 @@
 /**
  * Asks for the results of calls that run in the browser.
  *
- * 1. A step has one open question. So the calls of one answer that need no approval share a question.
+ * 1. A step has one open question. So neighbouring calls that only read and need no approval share a question.
  * 2. All results of a question are stored before any call is recorded. A retry therefore asks the same question, or none.
  */
 import type { AgentContext } from '../../activities/agent-context';

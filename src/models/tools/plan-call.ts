@@ -3,14 +3,18 @@ import { canonicalJson } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { BegunTool } from '../../storage/transcript/entries';
+import type { Admission, Lane } from '../gate/answer-order';
 import { passGate, refuseCall } from '../gate/pass-gate';
-import type { Terms } from '../gate/types';
+import { describeReuse } from '../gate/reuse-result';
+import type { History, Terms } from '../gate/types';
+import { isEqual } from '../gate/write-rules';
+import { identifyStepCall, identifyToolCall } from '../gate/writes';
 import type { ToolSlot } from '../loop/open-step';
 import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes, splitName } from './tool-names';
 import type { ToolRun } from './tool-run';
-import type { Ran, ToolCall, ToolRights } from './tool-types';
+import type { Ran, RecordedOutput, ToolCall, ToolRights } from './tool-types';
 
 export interface PlannedCall {
   readonly call: ToolCall;
@@ -34,15 +38,25 @@ export interface PlannedCall {
 }
 
 /** Throws the error for the model if the gate refuses the call. */
-export function planCall(tools: ToolRun, call: ToolCall): PlannedCall {
+export function planCall(
+  tools: ToolRun,
+  call: ToolCall,
+  slot: ToolSlot | undefined,
+  { waited }: Admission,
+): PlannedCall {
   const { toolCallId, name, rights } = call;
   const position = tools.trust.countCall();
-  const slot = tools.takeSlot(toolCallId, name);
   const begun = slot?.begun;
   const input =
     begun === undefined ? call.input : keepTypes('input' in begun ? begun.input : slot?.sent, call.input);
   const own = listOwnRules(rights, call.approval);
-  const equalBefore = begun ? splitName(begun.id)[1] - 1 : tools.namer.countEqual(name, input);
+  const nextId = begun?.id ?? tools.namer.peekId(name, input);
+  const equalBefore = splitName(nextId)[1] - 1;
+  const identity = call.step
+    ? identifyStepCall(call.step.name, input)
+    : identifyToolCall(tools.agent, nextId);
+  const compared = { name, input: call.input, identity };
+  const history = waited && tools.history?.read(compared, waited);
   const replacedResult = findReplacedResult(tools, call, input, equalBefore);
   const replaced = findReplacedCaller(tools, call) && { hasResult: replacedResult !== undefined };
   const verdict = passGate(tools, {
@@ -53,28 +67,61 @@ export function planCall(tools: ToolRun, call: ToolCall): PlannedCall {
     approval: classifyRules(own),
     hasBegun: slot?.hasBegun === true,
     stored: begun,
+    history,
     wasUsedBeforeFork: tools.usedBeforeFork.includes(name),
     replaced: replaced || undefined,
     reusedKey: replaced && !replaced.hasResult ? undefined : makeToolKey(name, input, equalBefore),
   });
-  if (verdict.kind === 'refuse') throw refuseCall(tools, name, verdict);
+  if (verdict.kind === 'refuse') throw refuseCall(tools, call, verdict);
 
   const sent = tools.sentInputs.get(toolCallId) ?? input;
   const { id, asker, first } = begun ?? tools.namer.next(tools.agent, name, input, sent, position);
   if (slot !== undefined) slot.names = { id, asker, first };
+  const isRepeat = verdict.kind === 'reuse' && verdict.reason === 'repeat';
   const terms = begun?.asks === undefined ? describeUse(call, input, slot, verdict.terms) : begun;
+  const ordering = omitUndefined({
+    reuses: isRepeat || undefined,
+    isAlone: chooseLane(tools, call, slot) === 'alone' || undefined,
+    key: slot?.hasBegun ? begun?.key : history && findKeptKey(name, history),
+  });
+  const reused = isRepeat ? makeRepeatRecord(name, tools.history?.findResult(compared)) : replacedResult;
   return {
     call,
     request: { tool: name, toolCallId, input },
     sent,
     slot,
     position,
-    use: { ...terms, id, asker, first },
+    use: { ...terms, ...ordering, id, asker, first },
     rules: verdict.kind === 'ask' ? chooseRules(verdict.terms, own) : [],
-    reused: verdict.kind === 'reuse' ? replacedResult : undefined,
+    reused: verdict.kind === 'reuse' ? reused : undefined,
     isAfterUntrusted: tools.trust.hasReadUntrusted,
     workspace: tools.workspace?.version,
   };
+}
+
+/** A call that an earlier attempt has begun keeps its lane. */
+export function chooseLane(
+  { history }: ToolRun,
+  { name, browser }: ToolCall,
+  slot: ToolSlot | undefined,
+): Lane {
+  const isAlone = slot?.hasBegun ? slot.begun?.isAlone : history?.runsAlone(name);
+  if (isAlone) return 'alone';
+  return browser ? 'browser' : 'server';
+}
+
+/** The second try of a call that threw keeps its key, so that the service does not repeat what the first has done. */
+function findKeptKey(name: string, history: History): string | undefined {
+  const last = history.calls.findLast(
+    (one) => isEqual(one, { name, history }) && (one.key !== undefined || one.outcome === 'done'),
+  );
+  return last?.outcome === 'done' ? undefined : last?.key;
+}
+
+function makeRepeatRecord(name: string, first: RecordedOutput | undefined): Ran {
+  const { note, decision } = describeReuse(name, first !== undefined);
+  const result = first ?? { output: null, modelOutput: { type: 'text', value: '' } };
+  return { ...result, reused: true, note, decisions: [decision] };
 }
 
 /** Returns the tool's own rules of approval. `approval`: `needsApproval` of an AI SDK tool. */

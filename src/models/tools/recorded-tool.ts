@@ -34,8 +34,7 @@ export function recordedTool(
   const tool = flattenTool(given);
   const { execute, needsApproval = false, toModelOutput = plainOutput } = tool;
   const browser = isBrowserTool(tool) ? describeOutput(tool) : undefined;
-  if (browser !== undefined) tools.expectBrowser();
-  else if (execute === undefined) return tool;
+  if (browser === undefined && execute === undefined) return tool;
   const isAdded = ADDED_TOOL in tool;
   // Some servers give several calls one id.
   const records: (RecordedOutput & { readonly toolCallId: string; readonly input: unknown })[] = [];
@@ -54,6 +53,7 @@ export function recordedTool(
         typeof needsApproval === 'function'
           ? (input: unknown) => needsApproval(input, options)
           : needsApproval;
+      let note: string | undefined;
       return callTool(tools, {
         toolCallId,
         name,
@@ -75,18 +75,25 @@ export function recordedTool(
             })
             .finally(tools.onReturn),
         toRecord: (output, input) => recordOutput(tool, { toolCallId, input, output }),
-        onRecord: (record) => void records.push({ ...record, toolCallId, input: parsed }),
+        onRecord: (record) => {
+          note = record.note;
+          records.push({ ...record, toolCallId, input: parsed });
+        },
+      }).catch((error: unknown) => {
+        throw note === undefined ? error : new Error(addNote(failureInfo(error).message, note));
       });
     },
     toModelOutput: async (options: Parameters<ToModelOutput>[0]) => {
       const { maxResultBytes = RESULT_BYTES } = rights;
       const trusted = tools.isTrusted(options.toolCallId, rights);
       const origin = `tool ${name}`;
-      const output = readModelOutput(name, findRecord(options)) ?? (await toModelOutput(options));
-      return withTexts(output, (text) => {
+      const record = findRecord(options);
+      const output = readModelOutput(name, record) ?? (await toModelOutput(options));
+      const marked = withTexts(output, (text) => {
         const shown = truncateBytes(isAdded ? text : userText(text), maxResultBytes);
         return trusted ? shown : untrusted(origin, shown);
       });
+      return withTexts(marked, (text) => addNote(text, record.note));
     },
   } as AiTool;
 }
@@ -108,6 +115,10 @@ export async function lastOf(
 
 function isAsyncIterable(value: unknown): value is AsyncIterable<unknown> {
   return typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
+}
+
+function addNote(text: string, note: string | undefined): string {
+  return note === undefined ? text : `${text}\n${wording(note)}`;
 }
 
 function plainOutput({ output }: { readonly output: unknown }): ModelOutput {

@@ -1,5 +1,6 @@
 /** Asks a person before a tool runs. */
 import type { AgentContext } from '../../activities/agent-context';
+import type { Ask } from '../../activities/questions/ask';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { parseJson, shownJson } from '../../core/values/json';
 import { withPurpose } from '../../core/task/question-purpose';
@@ -91,6 +92,15 @@ export async function approveAfterUntrusted(
     context.decide({ type: 'toolRefused', rationale });
     return rationale;
   }
+}
+
+/** Adds the reason to the approval of a repeated write. Steps may be waiting for this question, so its text must not change. */
+export function addRepeatNote(ask: Ask): Ask {
+  return (asked) =>
+    ask({
+      ...asked,
+      question: `${asked.question} An equal call has already run. If such repeats are wanted, set \`repeatable: true\` on it.`,
+    });
 }
 
 /** Tells the team's developer how to avoid the question. */

@@ -37,9 +37,10 @@ export class ToolNamer {
     return { id, first, asker: nextName(this.askers, { agent, tool: name, input: sent }) };
   }
 
-  /** Returns the number of named calls with this tool and input. */
-  countEqual(name: string, input: unknown): number {
-    return this.alike.get(hashValue({ name, input })) ?? 0;
+  /** Returns the `id` that the next call with this tool and input gets. */
+  peekId(name: string, input: unknown): string {
+    const hash = hashValue({ name, input });
+    return `${hash}-${(this.alike.get(hash) ?? 0) + 1}`;
   }
 
   /** Notes the names of a call of an earlier attempt. */

@@ -14,11 +14,14 @@ export function describeTool(
   name: string,
 ): ToolTraits {
   const tool = Object.hasOwn(offered, name) ? offered[name] : undefined;
+  const mayRepeat = tools.history?.mayRepeat(name) === true && !rights(name).repeatable;
   if (tool === undefined)
-    return { waitsFor: 'agent', ...(delegation?.needsApproval(name) && { mayAsk: true }) };
+    return { waitsFor: 'agent', ...((delegation?.needsApproval(name) || mayRepeat) && { mayAsk: true }) };
   const { approval } = rights(name);
   const isRestricted = tools.trust.hasReadUntrusted && isRestrictedWrite(rights(name));
-  const mayAsk = Boolean(approval || tool.needsApproval || approvals?.hasRule(name) || isRestricted);
+  const mayAsk = Boolean(
+    approval || tool.needsApproval || approvals?.hasRule(name) || isRestricted || mayRepeat,
+  );
   const waits = toolSteps?.has(name) || tools.workspace !== undefined;
   return omitUndefined({
     title: tool.title,

@@ -94,6 +94,10 @@ export interface RecordedOutput {
   readonly modelOutput?: ModelOutput;
   /** The message of its error, if `output` differs from the value that it needs. */
   readonly modelOutputError?: string;
+  /** One line of Cadre in square brackets. The model gets it after the result or the error, outside the untrusted marks. */
+  readonly note?: string;
+  /** Present if an MCP server did not answer the call, so that it may have had an effect. */
+  readonly isUnanswered?: true;
 }
 
 /** The expected output of a tool that runs in the browser. */
@@ -126,7 +130,7 @@ export interface Ran extends SourceField, RecordedOutput {
   readonly refusal?: string;
   /** Present if the call may run, and does so as a step. */
   readonly step?: true;
-  /** Present if the tool did not run, because a replaced agent had made the same call. */
+  /** Present if the tool did not run, because a replaced agent or an earlier call had the same input. */
   readonly reused?: true;
   /** Present if the call does not run, because its step would exceed a limit of the task. */
   readonly limit?: CallLimit;

@@ -134,7 +134,7 @@ export class CallJournal {
   /** `action`: idempotency key of the action. `team`: the writer's team, by which `prune` recognises its records. */
   constructor(
     private readonly artifacts: CallStore,
-    private readonly action: string,
+    readonly action: string,
     private readonly agent: string,
     private readonly team?: Omit<OwnerNote, 'id'> | undefined,
     private readonly cache?: RecordCache | undefined,

@@ -3,7 +3,7 @@
  *
  * 1. The protocol only appends parts, extends texts and updates calls. It cannot take a part back.
  * 2. `useChat` sends an approval only if no other call is open since the last `start-step`. So a call that may ask shares
- *    its step with no open call that may wait. Such a call is held back until one of the two has ended or asks.
+ *    its step with no later call, and with no earlier one that may wait. The later one is held back until one ends or asks.
  * 3. `onToolCall` runs each call without `providerExecuted`, and the page sends a message again if all those have ended.
  *    So only an open call of a browser tool lacks it.
  * 4. A chunk changes the last call with its id, `addToolOutput` changes all, and `metadata.undone` lists ids. Providers may
@@ -305,9 +305,7 @@ export class MessageWriter {
   private mustHold(call: UiCall): boolean {
     const open = this.listOpenCalls().map(({ part }) => part as UiCall);
     if (!this.options.approves || hasEnded(call)) return false;
-    return open.some(
-      (other) => (other.mayAsk && (call.mayAsk || call.waitsFor)) || (other.waitsFor && call.mayAsk),
-    );
+    return open.some((other) => other.mayAsk || (other.waitsFor && call.mayAsk));
   }
 
   /** Returns the part of the last step through which the page can answer `call`. `isAlone`: see rule 2. */

@@ -71,7 +71,7 @@ export async function beginTurn(
       ? await rewind({ key, turn, agent: named }, sent, ended, dependencies)
       : { state: ended };
   if (rewound === 'waits') return rewound;
-  const { state: before, after, keptNotices } = rewound;
+  const { state: before, after, keptNotices, replacedWrites } = rewound;
   const { agent, input, keepsInput } = await (sent.notice ? chooseForNotice : chooseAgent)(
     named,
     sent,
@@ -90,7 +90,7 @@ export async function beginTurn(
     state: { ...withTrustOf(sent, before), ...omitUndefined({ budget, beforeAccount }) },
     task: { ...task, plan },
     isIndexed: true,
-    ...omitUndefined({ keepsInput, after, keptNotices, isRecovered }),
+    ...omitUndefined({ keepsInput, after, keptNotices, replacedWrites, isRecovered }),
   });
   if (stored.kind === 'started' && runId) keepOpenedTurn(runId, { start: stored, sent });
   return stored;

@@ -52,9 +52,20 @@ export class DismissedCalls {
       if (receiver !== undefined) outcome = { output: formatHandoffResult(receiver) };
       else if (called !== undefined) outcome = await this.readStep(called, call);
       else if (asked !== undefined) outcome = await this.readBrowserCall(asked, call);
-      else outcome = hasNotBegun(call, question) ? refuse(call) : UNFINISHED;
+      else if (hasNotBegun(call, question) || (await this.isQueued(step, call, calls)))
+        outcome = refuse(call);
+      else outcome = UNFINISHED;
       view.changeCall(step, call.toolCallId, (open) => endCall(open, outcome));
     }
+  }
+
+  /** Returns true if a call waits for an earlier one of its answer, and so has no entry in the journal. */
+  private async isQueued(step: string, call: UiCall, ofAnswer: readonly UiCall[]): Promise<boolean> {
+    const index = ofAnswer.indexOf(call);
+    if (ofAnswer.slice(0, index).every(hasEnded)) return false;
+    const journal = await openJournalOf(this.task, planStep(this.task, step) as Step, this.artifacts);
+    const answer = journal.begun.findLast(({ transcript }) => transcript)?.place;
+    return answer !== undefined && journal.entryAt(`${answer}/${index}`) === undefined;
   }
 
   /** Returns the agent that has taken the conversation over, if `call` is that handoff. Its step has no call id. */

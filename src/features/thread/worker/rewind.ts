@@ -17,6 +17,8 @@ import { hasChangedFiles } from '../../workspace/client/turn-workspace';
 import type { TurnDependencies } from './dependencies';
 import { type EffectNews, readEffectNews } from './effect-news';
 import { keepNotices, noticeOf } from './notice-turns';
+import { listReplacedWrites } from './replaced-writes';
+import type { ReplacedWrite } from '../../../core/thread/replaced-write';
 import { isWorthWaitingFor, undoReplaced } from './undo-turns';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { dropUndoneHistories } from './delegate-histories';
@@ -29,6 +31,7 @@ export interface Rewound {
   /** Number of the last entry that stays in the conversation. Absent if no turn is replaced. */
   readonly after?: number;
   readonly keptNotices?: readonly number[];
+  readonly replacedWrites?: readonly ReplacedWrite[];
 }
 
 const READS_AT_ONCE = 8;
@@ -77,7 +80,9 @@ export async function rewind(
   const isTooLate = toUndo.some((entry) => expired.includes(entry.turn) && !entry.messages[0]?.imported);
   const shown = withoutHiddenResults(news, agent, dependencies.agents);
   const note = formatNote(shown, { wantsUndo, isTooLate, isUntrusted: isUntrusted === true });
-  if (note === undefined) return { state, ...omitUndefined({ after, keptNotices }) };
+  const writes = await listReplacedWrites(replaced, Object.keys(informed.undoing ?? {}), dependencies);
+  const replacedWrites = writes.length === 0 ? undefined : writes;
+  if (note === undefined) return { state, ...omitUndefined({ after, keptNotices, replacedWrites }) };
   const cause =
     replaced.length === 0
       ? `Earlier turns ${state.undoing === undefined ? 'were' : 'are being'} undone`
@@ -93,7 +98,7 @@ export async function rewind(
   const history = await appendExchange(artifacts, key, state.history, [{ agent, messages }]);
   return {
     state: { ...state, history, ...omitUndefined({ untrusted: isUntrusted }) },
-    ...omitUndefined({ after, keptNotices }),
+    ...omitUndefined({ after, keptNotices, replacedWrites }),
   };
 }
 

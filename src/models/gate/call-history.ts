@@ -1,0 +1,146 @@
+/**
+ * The calls before a new one: those of the turns that this turn replaces, of the agents that have handed the
+ * conversation over, of earlier answers, and of its own answer. All come from records.
+ */
+import type { ModelMessage } from 'ai';
+import { parseHandedCall } from '../../core/delegation/handed-calls';
+import type { ReplacedWrite } from '../../core/thread/replaced-write';
+import { valueAt } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { EndedCall, LoopState } from '../../storage/transcript/entries';
+import { withoutMarks } from '../../util/untrusted';
+import { parseShown } from '../loop/open-step';
+import type { ToolRun } from '../tools/tool-run';
+import type { RecordedOutput } from '../tools/tool-types';
+import type { EarlierCall, History } from './types';
+import { hashInput } from './writes';
+
+export interface HistorySource {
+  readonly transcript: { readonly messages: readonly ModelMessage[]; readonly state: LoopState };
+  readonly replacedWrites: readonly ReplacedWrite[];
+  /** The agent's option. */
+  readonly parallelWrites?: boolean | undefined;
+  /** Returns undefined for an undeclared tool. */
+  readonly describe: (name: string) => Pick<EarlierCall, 'isWrite' | 'isTolerated'> | undefined;
+}
+
+/** A call, with the name under which a replaced turn lists an equal one. */
+export interface ComparedCall {
+  readonly name: string;
+  readonly input: unknown;
+  readonly identity: string;
+}
+
+export class CallHistory {
+  /** The results that this attempt has delivered, by the tool's name and the input's hash. */
+  private readonly results = new Map<string, RecordedOutput>();
+
+  constructor(
+    private readonly tools: ToolRun,
+    private readonly source: HistorySource,
+  ) {}
+
+  isWrite(name: string): boolean {
+    return this.source.describe(name)?.isWrite === true;
+  }
+
+  /** Returns true if a call of this tool must not overlap with any other. */
+  runsAlone(name: string): boolean {
+    return this.isWrite(name) && this.source.parallelWrites !== true;
+  }
+
+  /** Returns true if a call of this tool may turn out to be a repeat. */
+  mayRepeat(name: string): boolean {
+    const isDone = (call: EarlierCall): boolean => call.name === name && call.outcome === 'done';
+    return this.isWrite(name) && (this.source.replacedWrites.length > 0 || this.listEnded().some(isDone));
+  }
+
+  read({ name, input, identity }: ComparedCall, waited: readonly EarlierCall[]): History {
+    const hash = hashInput(input);
+    const workspace = this.tools.workspace?.version.artifact;
+    const replaced = this.source.replacedWrites.map(
+      (write): EarlierCall => ({
+        ...(write.identity === identity ? { name, input: hash } : { input: '' }),
+        outcome: write.outcome === 'completed' ? 'done' : 'failed',
+        isWrite: true,
+        ...omitUndefined({
+          workspace,
+          key: write.key,
+          isUncertain: write.outcome === 'unknown' || undefined,
+        }),
+      }),
+    );
+    const earlier = [...replaced, ...this.listEnded()];
+    const { messageAt } = this.source.transcript.state;
+    return {
+      isWrite: this.isWrite(name),
+      input: hash,
+      workspace,
+      calls: [...earlier, ...waited],
+      waited,
+      messageAt: messageAt === undefined ? 0 : earlier.length - this.tools.log.calls.length + messageAt,
+    };
+  }
+
+  /** Adds what the agent's settings say about a call's tool. */
+  complete({ name, ...call }: Omit<EndedCall, 'answer'>): EarlierCall {
+    const traits = name === undefined ? undefined : this.source.describe(name);
+    // An undeclared tool may be a misspelled write.
+    return traits === undefined ? { ...call, isWrite: true } : { ...call, name: name as string, ...traits };
+  }
+
+  keepResult(name: string, input: unknown, { output, modelOutput }: RecordedOutput): void {
+    if (this.isWrite(name))
+      this.results.set(`${name} ${hashInput(input)}`, omitUndefined({ output, modelOutput }));
+  }
+
+  /** Returns the result of the latest equal call. Undefined if a summary or a handoff has left only its text. */
+  findResult({ name, input, identity }: ComparedCall): RecordedOutput | undefined {
+    const hash = hashInput(input);
+    const ofReplacedTurn = this.source.replacedWrites.findLast(
+      (write) => write.identity === identity,
+    )?.result;
+    return (
+      this.results.get(`${name} ${hash}`) ?? this.findShown(name, hash) ?? (ofReplacedTurn as RecordedOutput)
+    );
+  }
+
+  private listEnded(): EarlierCall[] {
+    const { attempt, agent, log, workspace } = this.tools;
+    const handed = (attempt.handedWrites ?? []).map(parseHandedCall).map(
+      ({ name, input, isRefused, agent: caller }): EarlierCall => ({
+        name,
+        input,
+        isWrite: true,
+        ...(isRefused ? { outcome: 'refused', isDenied: true } : { outcome: 'done' }),
+        ...omitUndefined({
+          workspace: workspace?.version.artifact,
+          isOfOtherAgent: caller !== agent || undefined,
+        }),
+      }),
+    );
+    return [...handed, ...log.calls.map((call) => this.complete(call))];
+  }
+
+  /** Later attempts do not get the result of a step, so it comes from the text that the model has read. */
+  private findShown(name: string, hash: string): RecordedOutput | undefined {
+    const { messages } = this.source.transcript;
+    for (let index = messages.length - 1; index > 0; index -= 1) {
+      const equal = listParts(messages[index - 1]).filter(
+        (part) => part.type === 'tool-call' && part.toolName === name && hashInput(part.input) === hash,
+      );
+      for (const part of listParts(messages[index]).toReversed()) {
+        if (part.type !== 'tool-result' || part.toolName !== name || part.output.type !== 'text') continue;
+        if (!equal.some((call) => valueAt(call, ['toolCallId']) === part.toolCallId)) continue;
+        const { value } = part.output;
+        return { output: parseShown(value), modelOutput: { type: 'text', value: withoutMarks(value) } };
+      }
+    }
+    return undefined;
+  }
+}
+
+/** After a summary, the messages that it replaces may be missing. */
+function listParts(message: ModelMessage | undefined): Exclude<ModelMessage['content'], string>[number][] {
+  return message === undefined || typeof message.content === 'string' ? [] : message.content;
+}

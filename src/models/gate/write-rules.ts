@@ -1,0 +1,61 @@
+/** The rules that judge a call by the calls before it. A call that an earlier attempt has begun has passed them. */
+import type { EarlierCall, GateFacts, Rule } from './types';
+import { isCompletedWrite } from './writes';
+
+/** After a write that did not complete, the later writes of its answer do not run. They may depend on it. */
+export const refuseAfterFailure: Rule = ({ name, hasBegun, history }) => {
+  if (hasBegun || !history?.isWrite) return undefined;
+  const failed = history.waited.find(
+    ({ isWrite, isTolerated, outcome, hasOpenWork }) =>
+      isWrite && !isTolerated && (outcome !== 'done' || hasOpenWork),
+  );
+  if (failed === undefined) return undefined;
+  const cause = failed.name === undefined ? 'a call of an unknown tool' : `the call of ${failed.name}`;
+  const rationale = `The call of ${name} did not run, because ${cause} before it did not complete`;
+  return {
+    kind: 'refuse',
+    reason: failed.isDenied ? 'earlierNo' : 'earlierFailure',
+    rationale,
+    message: `${rationale}. Call ${name} again if it is still right.`,
+  };
+};
+
+/** A person's no applies to equal calls too, until another write completes or a person sends a message. */
+export const refuseAfterNo: Rule = (facts) => {
+  const { name, hasBegun, history } = facts;
+  if (hasBegun || history === undefined) return undefined;
+  const recent = history.calls.slice(
+    Math.max(history.messageAt, history.calls.findLastIndex(isCompletedWrite) + 1),
+  );
+  if (!recent.some((call) => isEqual(call, facts) && call.isDenied && !call.isSkipped)) return undefined;
+  const rationale = `A person has already refused this call of ${name}`;
+  return { kind: 'refuse', reason: 'no', rationale, message: `${rationale}. Do not repeat it.` };
+};
+
+/**
+ * A write that stands does not run again by itself. The first repeat gets the earlier result, unless that may be stale.
+ * Otherwise a person decides.
+ */
+export const guardEqualWrite: Rule = (facts) => {
+  const { rights, hasBegun, stored, count, history } = facts;
+  if (stored?.reuses) return { kind: 'reuse', reason: 'repeat' };
+  if (hasBegun || !history?.isWrite || rights.repeatable) return undefined;
+  const equal = history.calls.filter((call) => isEqual(call, facts) && isStanding(call));
+  // An agent that has yet to make a required call does not repeat that of another agent.
+  const standing = equal.filter(({ isOfOtherAgent }) => !(isOfOtherAgent && count?.isUnmet));
+  const last = standing.at(-1);
+  if (last === undefined || standing.length < (count?.min ?? 0)) return undefined;
+  const hasChanged = history.calls.slice(history.calls.indexOf(last) + 1).some(isCompletedWrite);
+  const isStale = hasChanged || last.workspace !== history.workspace;
+  if (!isStale && !last.isRepeat && !last.isOfOtherAgent && !last.isUncertain)
+    return { kind: 'reuse', reason: 'repeat' };
+  return { kind: 'ask', reason: 'repeat', terms: { asks: 'always', repeats: true } };
+};
+
+export function isEqual(call: EarlierCall, { name, history }: Pick<GateFacts, 'name' | 'history'>): boolean {
+  return call.name === name && call.input === history?.input;
+}
+
+function isStanding({ outcome, isIdle, hasOpenWork, isUncertain }: EarlierCall): boolean {
+  return isUncertain === true || (outcome === 'done' && !isIdle && !hasOpenWork);
+}
