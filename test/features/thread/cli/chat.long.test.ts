@@ -145,6 +145,20 @@ test('`cadre thread` imports messages, and sets the title that `cadre list` show
   expect(jsonLines(page.stdout)).toMatchObject([{ id: 'old' }]);
 });
 
+test('the commands for threads check --tenant', async () => {
+  const messages = [{ id: 'u', role: 'user', parts: [{ type: 'text', text: 'Hi' }] }];
+  cli.folder.write('kim.json', JSON.stringify(messages));
+  for (const tenant of ['acme', 'globex'])
+    await cli.run(['thread', tenant, '--append', 'kim.json', '--owner', 'kim', '--tenant', tenant]);
+  const list = (...flags: string[]) => cli.run(['list', '--owner', 'kim', '--json', ...flags]);
+  expect(jsonLines((await list('--tenant', 'acme')).stdout)).toMatchObject([{ id: 'acme' }]);
+  expect(jsonLines((await list('--all-tenants')).stdout)).toHaveLength(2);
+  expect(JSON.stringify(await list())).toContain('several tenants');
+  const others = ['thread', 'delete'].map((command) => cli.run([command, 'acme', '--tenant', 'globex']));
+  for (const ended of await Promise.all([...others, chat('Hi', '--thread acme --tenant globex')]))
+    expect(JSON.stringify(ended)).toContain('has another tenant');
+});
+
 test('`cadre thread --as-new` passes the imported messages through `prompt`', async () => {
   cli.folder.write(
     'quoted.json',
