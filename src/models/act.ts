@@ -37,7 +37,7 @@ import { announceNextCall } from '../storage/transcript/view';
 import { buildEarlierPrompt } from './earlier-conversations/earlier-prompt';
 import { wording } from '../util/wording';
 
-export { type CheckedAgent, markChecked, readChecked } from './checked-agent';
+export { type CheckedAgent, readChecked } from './checked-agent';
 
 export interface OpenedAgent<Input, Output> extends Pick<OpenedParts, 'workspace' | 'doubts'> {
   readonly conversation: Omit<WithParts<Output>, 'prompt'>;

@@ -7,6 +7,9 @@ import type * as openai from '@ai-sdk/openai';
 import type * as compatible from '@ai-sdk/openai-compatible';
 import type * as ai from 'ai';
 
+/** The global variable in which the AI SDK registers telemetry integrations. */
+export const GLOBAL_INTEGRATIONS = 'AI_SDK_TELEMETRY_INTEGRATIONS';
+
 export function aiSdk(): typeof ai {
   return require('ai') as typeof ai;
 }

@@ -1,7 +1,7 @@
 /** A model agent after the checks of its options, and the mark that keeps it on the agent. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Delegates } from './delegation/delegates';
-import type { JobTools } from './delegation/job-tools';
+import type { JobTools } from './jobs/job-tools';
 import type { LoopFactory } from './loop/loop-factory';
 import type { ModelAgentDefinition, WrappedAgentDefinition } from './model-definition';
 import type { AcceptedPrompt } from './prompts/prompt-functions';

@@ -41,6 +41,14 @@ const FORBIDDEN: readonly Import[] = [
   ['models', '../client'],
   ['models', '../testing'],
   ['models', '../cli'],
+  ...['board', 'jobs', 'memory', 'rules', 'steering', 'workspace', 'sdk-agent'].flatMap(
+    (folder): Import[] => [
+      ['models/loop', `../${folder}/file`],
+      ['models/call', `../${folder}/file`],
+    ],
+  ),
+  ['models/loop', '../open-parts'],
+  ['models/loop', '../../client'],
   ['client', '../activities/attempt'],
   ['client', '../workflows/task'],
   ['client', '../models/cost/prices'],

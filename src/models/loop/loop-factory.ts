@@ -3,7 +3,6 @@ import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/definition/agent-fields';
 import type { AnyAgent } from '../../activities/define-agent';
 import { CadreError } from '../../core/errors/failures';
-import { isRecord } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { splitServers } from '../mcp/active-servers';
 import { type McpServers, checkServers } from '../mcp/mcp-server';
@@ -20,16 +19,12 @@ import {
 import { checkProviderOptions, mergeProviderOptions } from '../providers/provider-options';
 import { checkModelName, chosenModel, requireModel } from '../providers/providers';
 import { REASONING_EFFORTS, effortOptions } from '../providers/reasoning-effort';
-import { type AnyTools, checkAllRights, checkTools, toAiTool } from '../tools/model-tools';
+import { type AnyTools, checkTools, toAiTool } from '../tools/model-tools';
 import { type ToolCompensation, makeToolAgent } from '../tools/tool-step';
-import { warnOnce } from '../../util/warn-of-options';
 import { type PreparedSettings, invalidResult, listChosenModels } from '../prepare';
-import { readAgentClass } from './agent-class';
-import { checkCallOptions } from './call-options';
 import type { Candidate, Conversation, LoopSettings, Model } from './conversation-options';
 import { createOwnLoop } from './own-loop';
-import { checkSdkSettings } from './sdk-settings';
-import type { ModelAgentDefinition, WrappedAgentDefinition } from '../model-definition';
+import type { ModelAgentDefinition } from '../model-definition';
 import type { AcceptedPrompt } from '../prompts/prompt-functions';
 import type { AiTool, ToolRights } from '../tools/tool-types';
 
@@ -126,68 +121,6 @@ export function makeModelLoop<Input, Output>(
   };
 }
 
-/** Creates the loop from the settings of `agent`, so that its calls can be recorded. */
-export function makeAgentLoop<Input, Output>(
-  definition: WrappedAgentDefinition<Input, Output, unknown, AcceptedPrompt>,
-): LoopFactory {
-  const { name, agent, rights = {} } = definition;
-  const given = (agent as unknown as { readonly settings?: LoopSettings }).settings;
-  if (!isRecord(given) || given.model === undefined) {
-    throw invalid(name, 'agent', 'a ToolLoopAgent of AI SDK 6 or 7', typeof agent);
-  }
-  const { settings, loop } = readAgentClass(name, agent, given);
-  const { tools = {}, model } = settings;
-  checkAllRights(
-    name,
-    rights,
-    Object.keys(tools).filter((tool) => tools[tool]?.execute !== undefined),
-  );
-  for (const [tool, one] of Object.entries(rights)) {
-    const canBeStep =
-      tools[tool]?.execute !== undefined && Reflect.get(tools[tool], 'contextSchema') === undefined;
-    if (one.compensate !== undefined && !canBeStep)
-      throw invalid(
-        name,
-        `rights.${tool}.compensate`,
-        'left out: it needs a tool with `execute` and without `contextSchema`',
-        'a function',
-      );
-  }
-  checkModel(model);
-  checkSdkSettings(name, settings, (tool) => rights[tool] ?? {});
-  if (settings.callOptionsSchema !== undefined && definition.prepare === undefined)
-    warnOnce(
-      `\`callOptionsSchema\` of the agent "${name}" has no effect: return \`options\` from \`prepare\` of the model agent`,
-    );
-  return {
-    option: model,
-    model: modelName(model),
-    allowsSystem: settings.allowSystemInMessages === true,
-    toolSteps: makeToolSteps(
-      definition,
-      rights,
-      (tool) => tools[tool] as AiTool,
-      settings.experimental_context,
-    ),
-    open: async (_context, prepared) => {
-      if (prepared.options !== undefined) {
-        if (settings.prepareCall === undefined) throw refuseOptions(name);
-        await checkCallOptions(name, settings, prepared.options);
-      }
-      // The loop gets a recorded model in place of each, so a model of AI SDK 7 needs no adapter here.
-      const [chosen = model, ...fallbacks] = (listChosenModels(prepared) ??
-        []) as readonly Candidate['model'][];
-      const providerOptions = mergeProviderOptions(settings.providerOptions, prepared.providerOptions);
-      return {
-        settings: { ...settings, model: chosen, ...omitUndefined({ providerOptions }) },
-        fallbacks: fallbacks.map((one) => ({ model: one, providerOptions })),
-        loop,
-        rights: (tool) => rights[tool] ?? {},
-      };
-    },
-  };
-}
-
 /** Returns CADRE_MODEL. Throws ModelUnknown if it is not set. */
 function requireDefaultModel({
   name,
@@ -203,7 +136,7 @@ function requireDefaultModel({
   );
 }
 
-function refuseOptions(agent: string): CadreError {
+export function refuseOptions(agent: string): CadreError {
   return invalidResult(
     agent,
     '`options` only for a ToolLoopAgent with `prepareCall`',
@@ -211,7 +144,7 @@ function refuseOptions(agent: string): CadreError {
   );
 }
 
-function checkModel(model: unknown): void {
+export function checkModel(model: unknown): void {
   if (typeof model === 'string') return void checkModelName(model);
   if (isModelObject(model)) return;
   refuseOutdatedModel(model as AcceptedModel);
@@ -236,7 +169,7 @@ export function checkNumber(
 }
 
 /** Returns the agents that run the tools with `compensate`, by the name of the tool. Throws ConfigInvalid. */
-function makeToolSteps(
+export function makeToolSteps(
   owner: Pick<AnyAgent, 'name' | 'pool' | 'policy' | 'throttle'>,
   rights: Readonly<Record<string, ToolRights & ToolCompensation>>,
   open: (tool: string) => AiTool,

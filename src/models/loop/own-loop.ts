@@ -10,9 +10,8 @@ import type {
 } from '@ai-sdk/provider';
 import type { LanguageModelUsage, ModelMessage } from 'ai';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { aiSdk, aiSdkVersion } from '../ai-sdk';
+import { GLOBAL_INTEGRATIONS, aiSdk, aiSdkVersion } from '../ai-sdk';
 import type { Answer, Loop, LoopSettings } from './conversation-options';
-import { GLOBAL_INTEGRATIONS } from './sdk-telemetry';
 
 type Result = LanguageModelV3GenerateResult;
 /** The result of the `prepareCall` in `loop-run.ts`. */

@@ -12,10 +12,10 @@ import { isUnparsable } from '../call/model-failure';
 import type { RefusedContent } from '../thread/refused-content';
 import { type Compaction, TURNS_TOO_LONG } from './compaction';
 import type { UnfinishedWork } from './agent-part';
-import { HookEvents } from './hook-events';
+import type { AgentAdapter } from './agent-adapter';
+import type { HookEvents } from './hook-events';
 import type { LoopEnd } from './loop-end';
 import { LoopRun } from './loop-run';
-import { PreparedQuote, QUOTE_CHANGED } from './prepared-quote';
 import { canRepair, describeWrites, invalidAnswerError } from './read-answer';
 import type { WithParts } from './part-list';
 import { addCounts } from '../../core/delegation/work-report';
@@ -28,45 +28,50 @@ export type { AnswerEnding, LoopEnd } from './loop-end';
 const UNPARSABLE_REPAIR =
   'The server could not parse your last answer, so none of it was used. Try again, and write each tool call in the exact format, with valid JSON.';
 
+interface LoopSetup {
+  readonly conversation: WithParts<unknown>;
+  readonly models: ModelCalls;
+  readonly compaction: Compaction;
+  readonly events: HookEvents;
+  readonly adapter: AgentAdapter;
+  readonly refused: RefusedContent;
+}
+
 export class SdkLoop {
-  private readonly events: HookEvents;
-  private readonly quote: PreparedQuote;
   /** True if the last run has ended because a part added messages for the next call. */
   private hasAddedMessages = false;
 
-  constructor(
-    private readonly conversation: WithParts<unknown>,
-    private readonly models: ModelCalls,
-    private readonly compaction: Compaction,
-    private readonly refused: RefusedContent,
-  ) {
-    this.events = new HookEvents(conversation);
-    this.quote = new PreparedQuote(conversation);
+  private readonly conversation: WithParts<unknown>;
+  private readonly models: ModelCalls;
+
+  constructor(private readonly setup: LoopSetup) {
+    this.conversation = setup.conversation;
+    this.models = setup.models;
   }
 
   /** Returns when the model has no more calls, or the loop must stop. */
   async ask(): Promise<LoopEnd> {
-    const { conversation, models, compaction, events, quote } = this;
+    const { conversation, models, compaction, events, adapter } = this.setup;
     events.open();
     for (;;) {
       if (await compaction.runIfDue()) models.forgetShortening();
       const recorded = await conversation.transcript.readRecordedStep();
       if (!this.hasAddedMessages) await conversation.parts.beforeCall(conversation);
-      const run = new LoopRun({ conversation, models, compaction, events, quote, recorded });
+      const run = new LoopRun({ conversation, models, compaction, events, adapter, recorded });
       try {
         const answer = await run.generate().finally(() => (this.hasAddedMessages = run.hasAddedMessages));
         if (run.continues) continue;
         return {
           answer,
           isStopped: run.isStopped,
-          stepsBeforeStop: run.stepsBeforeStop,
+          stepsBeforeStop: run.adapter.stepsBeforeStop,
           isLimitFixed: models.isLimitFixed,
           output: run.output,
         };
       } catch (caught) {
         conversation.context.signal.throwIfAborted();
         await this.recover(caught).catch(async (error: unknown) => {
-          await run.reportError(error);
+          await run.adapter.reportError(error);
           throw error;
         });
       }
@@ -76,14 +81,15 @@ export class SdkLoop {
   /** Changes the prompt if it is too long, or the provider has refused it or its answer. Throws if no change is left to try. */
   private async recover(error: unknown): Promise<void> {
     this.conversation.tools.throwIfEnded();
-    if (error === QUOTE_CHANGED) return;
+    const { adapter, compaction, refused } = this.setup;
+    if (adapter.isRestart(error)) return;
     const missedChoice = readMissedChoice(error);
-    if (error === TURNS_TOO_LONG) await this.compaction.shortenTurns();
+    if (error === TURNS_TOO_LONG) await compaction.shortenTurns();
     else if (missedChoice) this.repeatChoice(missedChoice, error as ToolChoiceViolationError);
     else if (isUnparsable(error)) this.repairUnparsable(error);
     else if (isOverflow(error)) {
-      if (await this.compaction.makeRoom(error)) this.models.forgetShortening();
-    } else if (!(await this.refused.hideNext(error))) throw error;
+      if (await compaction.makeRoom(error)) this.models.forgetShortening();
+    } else if (!(await refused.hideNext(error))) throw error;
   }
 
   /** Asks again after an answer that has ignored `toolChoice`. The AI SDK has dropped it, and has run none of its calls. */

@@ -2,10 +2,9 @@
 import type * as otel from '@opentelemetry/api';
 import type { LanguageModelUsage } from 'ai';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import type { LoopSettings } from './conversation-options';
+import { GLOBAL_INTEGRATIONS } from '../ai-sdk';
+import type { LoopSettings } from '../loop/conversation-options';
 import { isOfDeniedCall } from './denied-calls';
-
-export const GLOBAL_INTEGRATIONS = 'AI_SDK_TELEMETRY_INTEGRATIONS';
 
 type Listener = (event: { readonly callId: string; readonly [field: string]: unknown }) => unknown;
 /** An integration of either version. */

@@ -3,7 +3,7 @@ import { valueAt } from '../../core/values/json';
 import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
 import { invalidResult } from '../prepare';
-import type { LoopSettings } from './conversation-options';
+import type { LoopSettings } from '../loop/conversation-options';
 
 /** Throws ConfigInvalid. The AI SDK checks them again, but its error would be retried, and quotes the whole value. */
 export async function checkCallOptions(

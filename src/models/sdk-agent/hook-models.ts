@@ -16,7 +16,7 @@ import { canonicalJson } from '../../core/values/json';
 import { digest } from '../../util/digest';
 import type { ModelCalls } from '../call/call-model';
 import { toStreamResult } from '../frameworks/answer-stream';
-import type { Conversing } from './transcript';
+import type { Conversing } from '../loop/transcript';
 
 /** The hook that runs: `call`, or the number of its step. */
 interface Caller {
@@ -72,7 +72,7 @@ export class HookModels {
     request: LanguageModelV3CallOptions,
   ): Promise<LanguageModelV3GenerateResult> {
     try {
-      const name = await this.choosePlace(request);
+      const name = await this.chooseName(request);
       return await this.models.askAside(name, model, request);
     } catch (error) {
       if (!request.abortSignal?.aborted) this.conversation.tools.end(error);
@@ -80,7 +80,7 @@ export class HookModels {
     }
   }
 
-  private async choosePlace({ prompt, tools, responseFormat }: LanguageModelV3CallOptions): Promise<string> {
+  private async chooseName({ prompt, tools, responseFormat }: LanguageModelV3CallOptions): Promise<string> {
     const { transcript } = this.conversation;
     const { name, isAnswered } = this.caller ?? {
       name: `tools${transcript.steps.length}`,
@@ -91,8 +91,8 @@ export class HookModels {
     const recorded = isAnswered ? await transcript.listAnsweredAsides(kind) : [];
     let exact = request;
     for (let number = 2; this.taken.has(exact); number += 1) exact = `${request}-${number}`;
-    const place = recorded.includes(exact) ? exact : (recorded.find((one) => !this.taken.has(one)) ?? exact);
-    this.taken.add(place);
-    return place;
+    const chosen = recorded.includes(exact) ? exact : (recorded.find((one) => !this.taken.has(one)) ?? exact);
+    this.taken.add(chosen);
+    return chosen;
   }
 }

@@ -3,17 +3,15 @@ import type { ModelMessage } from 'ai';
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { toMessages } from '../prompts/prompt';
-import { needsVersion7 } from '../providers/convert-files';
 import { keepActiveTools } from '../tools/active-tools';
 import { CHECK_CALL, type CallCheck } from '../tools/sdk-approvals';
-import { isSameList } from './changed-messages';
-import type { LoopSettings } from './conversation-options';
+import type { CallOptions } from '../loop/agent-adapter';
+import { isSameList } from '../loop/changed-messages';
+import type { LoopSettings } from '../loop/conversation-options';
 import { noteDenial } from './denied-calls';
 import type { HookModels } from './hook-models';
-import { checkSdkSettings, refuseField } from './sdk-settings';
-import type { Conversing } from './transcript';
-
-export type CallOptions = Parameters<NonNullable<LoopSettings['prepareCall']>>[0];
+import { checkSdkSettings, refuseField } from '../loop/sdk-settings';
+import type { Conversing } from '../loop/transcript';
 
 export interface PreparedCall {
   readonly settings: LoopSettings;
@@ -34,23 +32,12 @@ export async function prepareCall(
 ): Promise<PreparedCall> {
   const { settings: returned, head, isChanged } = await runHook(conversation, options, models, isAnswered);
   const settings = keepActiveTools(returned, conversation.activeTools);
-  if (conversation.hasOwnLoop) checkParts(conversation.tools.agent, head);
-  else checkSdkSettings(conversation.tools.agent, settings, conversation.rights);
+  checkSdkSettings(conversation.tools.agent, settings, conversation.rights);
   return {
     settings: { ...settings, ...checkCalls(conversation, settings) },
     head,
     isChanged: isChanged || Reflect.get(options, CHANGED_PROMPT) === true,
   };
-}
-
-/** Without a `ToolLoopAgent`, AI SDK 6 runs the loop. */
-function checkParts(agent: string, messages: readonly ModelMessage[]): void {
-  if (!messages.some(({ content }) => Array.isArray(content) && content.some(needsVersion7))) return;
-  throw refuseField(
-    agent,
-    'prompt',
-    'a reference to an uploaded file, and the parts `custom` and `reasoning-file`, need a ToolLoopAgent of AI SDK 7. Pass one as `agent`',
-  );
 }
 
 /**

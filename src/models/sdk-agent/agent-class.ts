@@ -6,9 +6,10 @@ import { invalid } from '../../activities/definition/agent-fields';
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';
-import type { Loop, LoopSettings } from './conversation-options';
-import { CHANGED_PROMPT, type CallOptions } from './prepare-call';
-import { AGENT_SETTINGS } from './sdk-settings';
+import type { Loop, LoopSettings } from '../loop/conversation-options';
+import type { CallOptions } from '../loop/agent-adapter';
+import { CHANGED_PROMPT } from './prepare-call';
+import { AGENT_SETTINGS } from '../loop/sdk-settings';
 
 type AgentClass = new (settings: LoopSettings) => Loop & { readonly settings?: LoopSettings };
 /** The method `prepareCall` of AI SDK 6 returns the instructions as `system`. */

@@ -6,8 +6,8 @@ import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { ToolSet } from 'ai';
 import { valueAt } from '../../core/values/json';
 import type { AiTool } from '../tools/tool-types';
-import type { Answer } from './conversation-options';
-import { parseShown } from './open-step';
+import type { Answer } from '../loop/conversation-options';
+import { parseShown } from '../loop/open-step';
 import { type RunningSdk, runSilentStep } from './silent-step';
 
 const SEARCH = Symbol.for('vercel.ai.toolSearch');

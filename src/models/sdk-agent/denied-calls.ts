@@ -6,8 +6,8 @@ import { valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Decide } from '../tools/sdk-approvals';
 import { parseRuleRefusal } from '../../core/delegation/classify-call';
-import type { Answer } from './conversation-options';
-import type { ToolSlot } from './open-step';
+import type { Answer } from '../loop/conversation-options';
+import type { ToolSlot } from '../loop/open-step';
 
 type Part = Answer['content'][number];
 

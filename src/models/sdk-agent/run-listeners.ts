@@ -2,18 +2,17 @@
 import type { LanguageModelUsage } from 'ai';
 import { isRecord } from '../../core/values/json';
 import { hashJson } from '../../util/hash-json';
-import type { AiTool } from '../tools/tool-types';
-import type { Answer } from './conversation-options';
+import type { AnswerEvents } from '../loop/answer-events';
+import type { Answer } from '../loop/conversation-options';
 import { isOfDeniedCall, showDenials } from './denied-calls';
-import type { HookEvents } from './hook-events';
+import type { HookEvents } from '../loop/hook-events';
 import type { StepHistory } from './step-history';
-import type { Conversing } from './transcript';
+import type { Conversing } from '../loop/transcript';
 
 /** The fields that are read here. Each event has some of them. */
 interface SdkEvent {
   readonly steps: Answer[];
   readonly toolCall: { readonly toolCallId: string };
-  readonly toolCallId: string;
   readonly response: object;
   readonly error: unknown;
 }
@@ -29,11 +28,11 @@ export interface ListenedRun {
 
 export class RunListeners {
   private readonly wrapped = new WeakSet<object>();
-  private readonly counts = new Map<string, number>();
 
   constructor(
     private readonly conversation: Conversing<unknown>,
     private readonly events: HookEvents,
+    private readonly answerEvents: AnswerEvents,
     private readonly run: ListenedRun,
   ) {}
 
@@ -47,16 +46,6 @@ export class RunListeners {
       return [[name, listener] as const];
     });
     return Object.fromEntries(listeners);
-  }
-
-  /** Returns the listeners of a tool. */
-  wrapTool(tool: AiTool): object {
-    const names = (['onInputStart', 'onInputAvailable'] as const).filter((name) => tool[name] !== undefined);
-    const wrap =
-      (name: (typeof names)[number]): Listener =>
-      (event) =>
-        this.reportInAnswer(`${name} ${event.toolCallId}`, () => tool[name]?.(event as never));
-    return Object.fromEntries(names.map((name) => [name, wrap(name)]));
   }
 
   private wrap(name: string, listen: Listener): Listener | undefined {
@@ -75,7 +64,7 @@ export class RunListeners {
             listen(event),
           );
       case 'onLanguageModelCallEnd':
-        return (event) => this.reportInAnswer(name, () => listen(event));
+        return (event) => this.answerEvents.report(name, () => listen(event));
       // This one reads no record, because the calls of an answer must start together and in their order.
       case 'onToolExecutionStart':
       case 'onToolCallStart':
@@ -84,12 +73,12 @@ export class RunListeners {
       case 'onToolCallFinish':
         return (event) =>
           isOfDeniedCall(event) ||
-          this.reportInAnswer(`${name} ${event.toolCall.toolCallId}`, () => listen(event));
+          this.answerEvents.report(`${name} ${event.toolCall.toolCallId}`, () => listen(event));
       case 'onEnd':
       case 'onFinish':
         return async (event) => {
           const steps = await run.readAnswerSteps();
-          if (steps) await this.reportInAnswer('onEnd', () => listen(this.completeEnd(event, steps)));
+          if (steps) await this.answerEvents.report('onEnd', () => listen(this.completeEnd(event, steps)));
         };
       case 'onStepError':
         return async (event) => run.isFailure(event.error) && listen(await this.withSteps(event));
@@ -106,15 +95,7 @@ export class RunListeners {
     const listen = ((isVersion7 ? Reflect.get(settings, 'onStepEnd') : undefined) ??
       settings.onStepFinish) as typeof settings.onStepFinish;
     if (listen === undefined) return;
-    await this.reportInAnswer('onStepEnd', () => listen(history.complete(step, history.length)));
-  }
-
-  /** Reports an event of the latest answer. Equal events get numbers, because some servers give several calls one id. */
-  reportInAnswer(event: string, listen: () => unknown): Promise<void> {
-    const name = `${this.conversation.transcript.step?.place} ${event}`;
-    const count = (this.counts.get(name) ?? 0) + 1;
-    this.counts.set(name, count);
-    return this.events.report(`${name} ${count}`, listen);
+    await this.answerEvents.report('onStepEnd', () => listen(history.complete(step, history.length)));
   }
 
   /** Returns true if an earlier attempt has started the call. */

@@ -1,10 +1,9 @@
 /** Lets the agent's AI SDK run one step on a given answer. No provider, hook or telemetry takes part. */
 import type { LanguageModelV3, LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { ToolSet } from 'ai';
-import { aiSdk } from '../ai-sdk';
+import { GLOBAL_INTEGRATIONS, aiSdk } from '../ai-sdk';
 import { withSdkFiles } from '../providers/sdk-files';
-import type { Answer, Loop } from './conversation-options';
-import { GLOBAL_INTEGRATIONS } from './sdk-telemetry';
+import type { Answer, Loop } from '../loop/conversation-options';
 
 export interface SilentStep {
   readonly answer: LanguageModelV3GenerateResult;

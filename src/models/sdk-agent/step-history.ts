@@ -12,17 +12,14 @@ import type { Summary } from '../../storage/transcript/entries';
 import { removeAuthors } from '../../storage/transcript/authors';
 import { joinMessages } from '../../storage/transcript/view';
 import { mapConcurrently } from '../../util/map-concurrently';
-import { applySummary, isSameList } from './changed-messages';
-import type { Answer, LoopSettings } from './conversation-options';
-import type { Instructions } from './instructions';
+import type { Prepared, StepOptions } from '../loop/agent-adapter';
+import { applySummary, isSameList } from '../loop/changed-messages';
+import type { Answer } from '../loop/conversation-options';
+import type { Instructions } from '../loop/instructions';
 import { rebuildStep } from './rebuild-step';
 import type { RunningSdk } from './silent-step';
-import type { StepTranscript } from './transcript';
+import type { StepTranscript } from '../loop/transcript';
 
-type SdkHook = NonNullable<LoopSettings['prepareStep']>;
-/** The argument and the result of `prepareStep` in both versions. */
-export type StepOptions = Parameters<SdkHook>[0] & { readonly instructions?: Instructions };
-export type Prepared = NonNullable<Awaited<ReturnType<SdkHook>>> & { readonly instructions?: Instructions };
 export type PrepareStep = (options: StepOptions) => Promise<Prepared>;
 
 const CONTEXTS = ['experimental_context', 'runtimeContext', 'toolsContext'];
@@ -125,7 +122,7 @@ export class StepHistory {
       initialMessages: head,
       responseMessages: steps.flatMap(({ response }) => response.messages),
     };
-    const said = await hook({
+    const returned = await hook({
       ...given,
       ...this.contexts,
       ...ofVersion7,
@@ -133,10 +130,10 @@ export class StepHistory {
       steps,
       stepNumber: steps.length,
     });
-    const after = said.messages ?? messages;
-    this.contexts = { ...this.contexts, ...pickContexts(said) };
+    const after = returned.messages ?? messages;
+    this.contexts = { ...this.contexts, ...pickContexts(returned) };
     if (sdk.isVersion7) {
-      this.instructions = said.instructions ?? said.system ?? this.instructions;
+      this.instructions = returned.instructions ?? returned.system ?? this.instructions;
       if (this.changed !== undefined || !isSameList(after, before))
         this.changed = { messages: [...after], length, summary: transcript.summaryAt(length) };
     }
@@ -149,7 +146,7 @@ export class StepHistory {
     )
       transcript.state.isHookStateless = undefined;
     return {
-      ...said,
+      ...returned,
       ...this.contexts,
       ...omitUndefined({ instructions: this.instructions }),
       messages: after,

@@ -6,11 +6,11 @@ import type { FinishedStep } from '../../storage/transcript/entries';
 import { aiSdk } from '../ai-sdk';
 import { keepTypes } from '../tools/tool-names';
 import type { AiTool } from '../tools/tool-types';
-import type { Answer } from './conversation-options';
+import type { Answer } from '../loop/conversation-options';
 import { showDenials } from './denied-calls';
-import { parseShown } from './open-step';
+import { parseShown } from '../loop/open-step';
 import { type RunningSdk, runSilentStep } from './silent-step';
-import type { StepTranscript } from './transcript';
+import type { StepTranscript } from '../loop/transcript';
 
 /** A call that the SDK has passed to a tool. */
 interface RanCall {

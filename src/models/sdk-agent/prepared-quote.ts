@@ -16,8 +16,8 @@ import { removeAuthors } from '../../storage/transcript/authors';
 import type { EarlierTurns } from '../../storage/transcript/entries';
 import { replaceQuote } from '../../storage/transcript/quotes';
 import { type Quote, readHanded } from '../delegation/handed-conversation';
-import { restoreAuthors } from './changed-authors';
-import type { Conversing } from './transcript';
+import { restoreAuthors } from '../loop/changed-authors';
+import type { Conversing } from '../loop/transcript';
 
 /** Ends a run before its first call. The next run starts with the changed quote. */
 export const QUOTE_CHANGED = new Error('The hook has changed the quoted conversation');

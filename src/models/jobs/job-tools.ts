@@ -22,8 +22,8 @@ import {
   LIST_JOBS,
   isAgent,
   listGatedDelegates,
-} from './delegates';
-import { toolInput } from './tool-input';
+} from '../delegation/delegates';
+import { toolInput } from '../delegation/tool-input';
 import { fixedWording, wording } from '../../util/wording';
 
 type Workspace = { readonly version: StoredFolder } | undefined;
