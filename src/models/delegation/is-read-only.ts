@@ -3,17 +3,21 @@ import { valueAt } from '../../core/values/json';
 import { readChecked } from '../checked-agent';
 import { isReadingTool, providerToolNames } from '../tools/provider-tools';
 
-/** Returns true for an agent in code with `effect: 'read'`, and a model agent whose tools and delegates only read. */
-export function isReadOnly(agent: object): boolean {
+/**
+ * Returns true for an agent in code with `effect: 'read'`, and a model agent whose tools and delegates only read.
+ * `ignoresOwnData`: changes of a memory or a workspace do not count as writes.
+ */
+export function isReadOnly(agent: object, { ignoresOwnData = false } = {}): boolean {
   const checked = readChecked(agent);
   if (checked === undefined) return Reflect.get(agent, 'effect') === 'read';
   const { definition, delegates, per, space } = checked;
-  if (per !== undefined || space !== undefined || Reflect.get(definition, 'mcp') !== undefined) return false;
+  if (!ignoresOwnData && (per !== undefined || space !== undefined)) return false;
+  if (Reflect.get(definition, 'mcp') !== undefined) return false;
   const rights = ('agent' in definition ? definition.rights : definition.tools) ?? {};
   const tools = 'agent' in definition ? ((definition.agent.tools ?? {}) as ToolSet) : {};
   return (
     providerToolNames(tools).every((name) => isReadingTool(tools[name]) || Object.hasOwn(rights, name)) &&
     Object.values(rights).every((tool) => valueAt(tool, ['effect']) === 'read') &&
-    [...delegates.values()].every((delegate) => isReadOnly(delegate.agent))
+    [...delegates.values()].every((delegate) => isReadOnly(delegate.agent, { ignoresOwnData }))
   );
 }
