@@ -8,7 +8,8 @@ import { type JsonSchema, jsonSchemaOf } from '../activities/schemas/json-schema
 import { CadreError } from '../core/errors/failures';
 import { isRecord, valueAt } from '../core/values/json';
 import { warnOfIgnored } from '../util/warn-of-options';
-import { act, markChecked } from './act';
+import { act } from './act';
+import { markChecked } from './checked-agent';
 import { listRestrictedWrites } from './tools/declared-tools';
 import type { AcceptedModel } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
@@ -26,7 +27,8 @@ import {
   markWorkspace,
   markWriteTools,
 } from '../activities/definition/model-agent-mark';
-import { checkNumber, makeAgentLoop, makeModelLoop } from './loop/loop-factory';
+import { checkNumber, makeModelLoop } from './loop/loop-factory';
+import { makeAgentLoop } from './sdk-agent/agent-factory';
 import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
@@ -34,7 +36,7 @@ import type { WithWorkspace } from '../core/values/stored-folder';
 import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
 import { readMemoryField } from './memory/user-memory';
 import { markBuiltIn } from '../activities/definition/built-in-mark';
-import { JobTools } from './delegation/job-tools';
+import { JobTools } from './jobs/job-tools';
 import { readCallRules } from './rules/call-rules';
 import { checkDeclaredRules } from './rules/declared-rules';
 import { POST_NOTE } from './board/post-note';

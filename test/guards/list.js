@@ -584,7 +584,7 @@ const ACCESS = [
   },
   {
     title: 'an override of prepareCall cannot replace the guarded tools',
-    file: 'src/models/loop/agent-class.ts',
+    file: 'src/models/sdk-agent/agent-class.ts',
     text: 'loop: makeBase,',
     replacement: 'loop: (recorded) => Object.create(agent, { settings: { value: recorded } }),',
     test: { file: 'test/models/differential/guards.test.ts', title: 'an approval holds for %s' },
@@ -688,7 +688,7 @@ const ACCESS = [
   },
   {
     title: 'hidden text: a quote passes through prepareStep',
-    file: 'src/models/loop/prepared-quote.ts',
+    file: 'src/models/sdk-agent/prepared-quote.ts',
     text: 'if (!hasTakenPart) ',
     replacement: 'if (agent) ',
     test: {

@@ -1,7 +1,7 @@
 /** Lists the tools of a model agent with their rights, without opening a conversation or an MCP server. */
 import type { ToolSet } from 'ai';
 import { type CheckedAgent, readChecked } from '../act';
-import { listJobTools } from '../delegation/job-tools';
+import { listJobTools } from '../jobs/job-tools';
 import type { McpServers } from '../mcp/mcp-server';
 import { modelToolName } from '../mcp/active-servers';
 import { MEMORY_RIGHTS } from '../memory/user-memory';
