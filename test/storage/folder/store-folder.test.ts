@@ -47,7 +47,7 @@ test('the upload has the files that git would add', async () => {
   for (const folder of ['', 'app/', 'app/[id]/', 'app/[id]/sub/', 'app/i/'])
     for (const name of [
       '.env',
-      '.ENV',
+      'A.LOG',
       'a.log',
       'b.log',
       'keep.log',

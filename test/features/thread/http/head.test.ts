@@ -108,5 +108,5 @@ test('a head with the owner of a deleted thread does not open the new thread of 
   await expect(sending).rejects.toThrow('has another owner');
   const key = threadKey(cadre.client.temporal.options.namespace, cadre.client.cadre, id);
   expect(await new TurnRecords(cadre.client.artifacts, turnId(key, 'secret')).message.read()).toBeUndefined();
-  expect(await readTexts()).toEqual(['one', 'Answer 1']);
+  expect((await open('bob').messages()).map(({ text }) => text)).toEqual(['one', 'Answer 1']);
 });
