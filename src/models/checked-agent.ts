@@ -1,5 +1,6 @@
 /** A model agent after the checks of its options, and the mark that keeps it on the agent. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { CHECKED, readMark } from './checked-mark';
 import type { Delegates } from './delegation/delegates';
 import type { JobTools } from './jobs/job-tools';
 import type { LoopFactory } from './loop/loop-factory';
@@ -25,9 +26,6 @@ export interface CheckedAgent<Input, Output> {
   readonly rules?: CallRules;
 }
 
-/** A registered symbol, because the command line and the project may use different copies of Cadre. */
-const CHECKED = Symbol.for('cadre.checked-agent');
-
 /** The mark is a function, so that a logged agent shows no secrets. */
 export function markChecked<Agent extends object, Input, Output>(
   agent: Agent,
@@ -38,5 +36,5 @@ export function markChecked<Agent extends object, Input, Output>(
 
 /** Returns undefined unless `modelAgent` has made `agent`. */
 export function readChecked(agent: object): CheckedAgent<unknown, unknown> | undefined {
-  return (agent as { [CHECKED]?: () => CheckedAgent<unknown, unknown> })[CHECKED]?.();
+  return readMark(agent) as CheckedAgent<unknown, unknown> | undefined;
 }
