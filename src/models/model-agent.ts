@@ -10,6 +10,7 @@ import { isRecord, valueAt } from '../core/values/json';
 import { warnOfIgnored } from '../util/warn-of-options';
 import { act } from './act';
 import { markChecked } from './checked-agent';
+import { withMcpSessions } from './mcp/step-sessions';
 import { listRestrictedWrites } from './tools/declared-tools';
 import type { AcceptedModel } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
@@ -227,8 +228,10 @@ export function modelAgent<Input, Output>(
     rules: readCallRules(definition.name, definition.calls),
   };
   checkDeclaredRules(checked);
-  const actAsModel = (given: Input, context: AgentContext): Promise<Output> =>
-    act(checked, given, context, findRole(context, actAsModel));
+  const actAsModel = (given: Input, context: AgentContext): Promise<Output> => {
+    const run = (): Promise<Output> => act(checked, given, context, findRole(context, actAsModel));
+    return 'mcp' in definition ? withMcpSessions(context, run) : run();
+  };
   const agent = defineAgent<Input, Output>({
     ...without(rest, OWN_FIELDS),
     name: definition.name,

@@ -33,6 +33,9 @@ export interface Refusal extends HandedBack {
 /** The `breaker` of a `paced` refusal by a worker that lacks the encryption key of the step's data. */
 export const MISSING_KEY = 'encryption key';
 
+/** The `breaker` of a `paced` refusal by a worker that runs as many local MCP servers as it may. */
+export const MCP_PROGRAMS = 'limit of local MCP servers';
+
 const THROTTLE = 'throttle ';
 
 /** Returns the cause of a throttle's refusal. It reuses causes of breakers, because a new one would change released types. */
@@ -69,6 +72,7 @@ function isOutage({ breaker, why }: Pick<Refusal, 'breaker' | 'why'>): boolean {
 
 /** Returns true if the field `breaker` names another part than a breaker, together with its kind. */
 function namesOtherPart(refusal: Pick<Refusal, 'breaker' | 'why'>): boolean {
+  if (refusal.breaker === MCP_PROGRAMS) return true;
   return isStore(refusal) || isThrottle(refusal) || isBusyBudget(refusal) || isOutage(refusal);
 }
 
@@ -159,6 +163,7 @@ export function whyWaiting({
   if (lastError !== undefined) return lastError;
   if (isStore({ breaker, why })) return 'it is down or full';
   if (isBusyBudget({ breaker, why })) return BUSY_WORDS;
+  if (breaker === MCP_PROGRAMS) return 'other steps of the worker use them all';
   if (isThrottle({ breaker, why })) return why === 'paced' ? 'its limit is reached' : 'it does not answer';
   return breaker === MISSING_KEY ? 'the worker does not have it, or cannot get it' : REFUSAL_WORDS[why];
 }

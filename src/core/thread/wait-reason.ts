@@ -1,4 +1,11 @@
-import { MISSING_KEY, type Refusal, isBusyBudget, isStore, isThrottle } from '../breaker/refusal';
+import {
+  MCP_PROGRAMS,
+  MISSING_KEY,
+  type Refusal,
+  isBusyBudget,
+  isStore,
+  isThrottle,
+} from '../breaker/refusal';
 
 /** The reason why a turn does not continue. */
 export type WaitReason = 'operator' | 'provider' | 'breaker' | 'budget' | 'worker';
@@ -19,6 +26,6 @@ export function isWaitReason(value: unknown): value is WaitReason {
 export function classifyRefusal(refusal: Pick<Refusal, 'breaker' | 'why'>): WaitReason {
   if (refusal.why === 'setAside' || isBusyBudget(refusal)) return 'budget';
   // The step needs a worker that has its key and reaches its stores.
-  if (refusal.breaker === MISSING_KEY || isStore(refusal)) return 'worker';
+  if ([MISSING_KEY, MCP_PROGRAMS].includes(refusal.breaker) || isStore(refusal)) return 'worker';
   return refusal.why === 'paced' || isThrottle(refusal) ? 'provider' : 'breaker';
 }

@@ -1,297 +1,220 @@
 /**
- * Opens, shares and closes connections to MCP servers.
+ * The pool of connections to MCP servers.
  *
- * 1. All agents of a process share one connection per server. The first call opens it. If the credentials may
- *    depend on the user, there is one connection per server and scope (context and tenant). A connection never
- *    changes its scope.
- * 2. After a connection failed, new calls open another one. Calls that are in progress continue on the old
- *    connection.
- * 3. A connection without calls is closed after a minute. Server programs end with the process at the latest.
- * 4. Errors never contain secrets.
- * 5. At most 256 connections of users stay open without calls. The least recently used one is closed first.
- * 6. A request is sent again only if the server has refused it because its session had ended.
+ * 1. A session belongs to one task or thread, and to one running step at a time. See `session-lease.ts`.
+ * 2. Steps share a connection without a session. If the credentials may depend on the user, they share it only if
+ *    their scopes (context and tenant) are equal.
+ * 3. An unused connection is closed after its idle time, or earlier if the pool is full.
+ * 4. A request is sent again only if the server has refused it because its session had ended.
  */
-import { optionalPackage } from '../../util/optional-package';
-import { orAborted } from '../../core/time/or-aborted';
-import { CadreError, isCadreError } from '../../core/errors/failures';
-import { canonicalJson, valueAt } from '../../core/values/json';
-import { failureInfo } from '../../core/errors/failure-info';
-import { lastCharacters, oneLine } from '../../core/text/one-line';
-import { Secrets } from '../../core/text/secrets';
 import { type TaskScope, scopeFields } from '../../core/task/task-scope';
+import { orAborted } from '../../core/time/or-aborted';
+import { canonicalJson } from '../../core/values/json';
 import type { ArtifactStore } from '../../storage/artifact-store';
-import { HIDDEN, OAuthWatch } from './mcp-oauth';
-import { findSystemCode, reportMcpAnswer, reportMcpFailure } from './mcp-outages';
-import { dependsOnScope, loadAuthProvider, loadHeaders } from './mcp-scope';
-import type { McpAddress, McpProgram, McpServer } from './mcp-server';
-import { omitUndefined } from '../../core/values/omit-undefined';
 import { digest } from '../../util/digest';
+import { McpConnection, type McpUse } from './mcp-connection';
+import { SessionEnded } from './mcp-failures';
+import { dependsOnScope } from './mcp-scope';
+import { type McpServer, needsOwnProcess } from './mcp-server';
+import { PROGRAMS_MAXIMUM } from './program-limit';
+import { type SessionHolder, SessionLease } from './session-lease';
 
-const IDLE_MILLISECONDS = 60_000;
-/** More than a worker's 100 concurrent steps, whose connections are idle during model calls. */
-const IDLE_SCOPED_MAXIMUM = 256;
-const SESSION_END_MILLISECONDS = 10_000;
-/** Starting a program may include its download. */
-const OPENING_MILLISECONDS = 60_000;
-/** Maximum size of one HTTP response. For programs, the MCP client has its own limit of 10 MB. */
-const RESPONSE_MAXIMUM_BYTES = 16 * 1024 * 1024;
-const SAID_MAXIMUM_LENGTH = 2000;
-const MESSAGE_MAXIMUM_LENGTH = 500;
-const PACKAGE = '@modelcontextprotocol/client';
+export interface PoolLimits {
+  /** Time in ms after which an unused connection is closed. */
+  readonly idle: number;
+  /** The idle time of a session that may wait for a person: that of a thread, or of an unfinished step. */
+  readonly longIdle: number;
+  /** Maximum number of unused HTTP connections. */
+  readonly idleAddresses: number;
+  /** Number of programs from which an unused one is stopped before another starts. */
+  readonly programs: number;
+}
 
-const load = () => import('@modelcontextprotocol/client');
-type Client = InstanceType<Awaited<ReturnType<typeof load>>['Client']>;
+const LIMITS: PoolLimits = {
+  idle: 60_000,
+  longIdle: 600_000,
+  idleAddresses: 256,
+  programs: PROGRAMS_MAXIMUM,
+};
 
-interface Connection {
+/** The user of a connection. Without `holder`, it holds a session only for one request. */
+export interface McpCaller extends TaskScope {
+  readonly artifacts?: ArtifactStore;
+  readonly holder?: SessionHolder | undefined;
+}
+
+interface Entry {
+  /** Identifies the server and its credentials. */
   readonly key: string;
-  /** Undefined if all users share the connection. */
-  readonly scope: TaskScope | undefined;
-  readonly opening: Promise<Client>;
-  readonly secrets: Secrets;
-  /** Present if the server has an `authProvider`. */
-  readonly oauth: OAuthWatch | undefined;
+  readonly connection: McpConnection;
+  /** Applies only while the connection has a session. */
+  readonly lease: SessionLease;
+  /** Number of requests in progress. */
   users: number;
-  failed: boolean;
   timer?: NodeJS.Timeout;
 }
 
-/** The step that uses a connection. Workers agree through `artifacts` on who renews a token. */
-export type McpCaller = TaskScope & { readonly artifacts?: ArtifactStore };
-
-/** Passed to the function that uses a connection. */
-export interface McpUse {
-  readonly client: Client;
-  readonly secrets: Secrets;
-}
-
-/** The server has refused a request without running it, because it no longer knows the session. */
-class SessionEnded extends Error {}
-
 export class McpConnections {
-  private readonly open = new Map<string, Connection>();
-  /** Idle connections that have a scope, the least recently used first. */
-  private readonly idleScoped = new Set<Connection>();
-  private readonly programs = new Set<number>();
-  private readonly closing = new Set<Promise<void>>();
-  private readonly endPrograms = (): void => {
-    for (const pid of this.programs) endProcess(pid);
-  };
+  /** The least recently used one comes first. */
+  private readonly entries = new Set<Entry>();
+  /** The first handshake with each HTTP server, while it runs. It shows whether steps can share the connection. */
+  private readonly handshakes = new Map<string, Promise<unknown>>();
+  private readonly closing = new Map<Entry, Promise<unknown>>();
+  /** A call may still start after its agent has failed. It must not keep a session. */
+  private readonly released = new WeakSet<SessionHolder>();
+  private readonly limits: PoolLimits;
 
-  /** `idle`: time in ms after which an unused connection is closed. */
-  constructor(
-    private readonly idle = IDLE_MILLISECONDS,
-    private readonly idleScopedMaximum = IDLE_SCOPED_MAXIMUM,
-  ) {}
+  constructor(limits: Partial<PoolLimits> = {}) {
+    this.limits = { ...LIMITS, ...limits };
+  }
 
   /**
-   * Runs `work` with a connection to `server` for `scope`, and returns its result. Throws ToolsUnavailable if
+   * Runs `work` with a connection to `server` for `caller`, and returns its result. Throws ToolsUnavailable if
    * the server cannot be reached, ConfigInvalid if the MCP client is not installed or the server needs a login,
    * the reason of `signal` if it aborts, and otherwise an Error with the message of the failure.
    */
   async use<Result>(
     name: string,
     server: McpServer,
-    scope: McpCaller,
+    caller: McpCaller,
     signal: AbortSignal,
     work: (use: McpUse) => Promise<Result>,
   ): Promise<Result> {
+    const holder = caller.holder ?? { owner: '', root: '', step: '', isInThread: false };
+    const useOnce = (): Promise<Result> => this.useOnce(name, server, caller, holder, signal, work);
     try {
-      return await this.useOnce(name, server, scope, signal, work);
+      return await useOnce();
     } catch (error) {
       if (!(error instanceof SessionEnded)) throw error;
-      return this.useOnce(name, server, scope, signal, work);
+      return await useOnce();
+    } finally {
+      if (caller.holder === undefined) this.release(holder, true);
+      else if (this.released.has(holder)) this.release(holder, false);
     }
   }
 
-  private async useOnce<Result>(
-    name: string,
-    server: McpServer,
-    scope: McpCaller,
-    signal: AbortSignal,
-    work: (use: McpUse) => Promise<Result>,
-  ): Promise<Result> {
-    signal.throwIfAborted();
-    const connection = this.connectionTo(
-      name,
-      server,
-      dependsOnScope(server) ? scopeFields(scope) : undefined,
-    );
-    if (connection.oauth !== undefined) connection.oauth.locks = scope.artifacts;
-    connection.users += 1;
-    this.idleScoped.delete(connection);
-    clearTimeout(connection.timer);
-    try {
-      const client = await orAborted(connection.opening, signal);
-      const result = await work({ client, secrets: connection.secrets }).catch((error: unknown) => {
-        signal.throwIfAborted();
-        if (isAnswer(error)) reportMcpAnswer(name);
-        else {
-          this.retire(connection);
-          reportMcpFailure(name, { error, isShared: connection.scope === undefined });
-        }
-        throw (
-          loginFailure(error, name, connection.oauth) ?? callFailure(error, name, client, connection.secrets)
-        );
-      });
-      reportMcpAnswer(name);
-      return result;
-    } finally {
-      connection.users -= 1;
-      this.rest(connection);
+  /** Takes the sessions of `holder` back. Unless its step `isFinished`, they stay reserved for that step. */
+  release(holder: SessionHolder, isFinished: boolean): void {
+    this.released.add(holder);
+    for (const entry of [...this.entries].filter(({ lease }) => lease.holder === holder)) {
+      entry.lease.release(isFinished);
+      this.rest(entry);
     }
   }
 
   /** Closes all connections. The next call opens a new one. */
   async close(): Promise<void> {
-    for (const connection of this.open.values()) this.shut(connection);
-    await Promise.all(this.closing);
+    for (const entry of this.entries) this.shut(entry);
+    await Promise.all(this.closing.values());
   }
 
-  private connectionTo(name: string, server: McpServer, scope: TaskScope | undefined): Connection {
-    const key = keyOf(server, scope);
-    const standing = this.open.get(key);
-    if (standing !== undefined) return standing;
-    const secrets = secretsOf(server);
-    const said = { text: '' };
-    const oauth = 'url' in server && server.authProvider !== undefined ? new OAuthWatch(secrets) : undefined;
-    const opening = this.connect(name, server, { scope, secrets, oauth }, said, () =>
-      this.retire(connection),
-    );
-    const connection: Connection = {
-      key,
-      scope,
-      opening: opening.catch((error: unknown) => {
-        this.retire(connection);
-        const unopened = loginFailure(error, name, oauth) ?? unavailable(error, name, secrets, said.text);
-        reportMcpFailure(name, { error, isShared: scope === undefined, unopened });
-        throw unopened;
-      }),
-      secrets,
-      oauth,
-      users: 0,
-      failed: false,
-    };
-    connection.opening.catch(() => undefined);
-    this.open.set(key, connection);
-    return connection;
-  }
-
-  private async connect(
+  private async useOnce<Result>(
     name: string,
     server: McpServer,
-    { scope = {}, secrets, oauth }: Pick<Connection, 'scope' | 'secrets' | 'oauth'>,
-    said: { text: string },
-    onClose: () => void,
-  ): Promise<Client> {
-    const found = await optionalPackage(PACKAGE, load);
-    if (found.kind === 'skipped') {
-      throw new CadreError(
-        'ConfigInvalid',
-        `MCP servers need the package ${PACKAGE}: npm install ${PACKAGE}`,
-      );
-    }
-    const { Client, StreamableHTTPClientTransport } = found.module;
-    // All programs support the older handshake. Some exit if another message comes first.
-    const era = 'url' in server ? ({ mode: 'auto' } as const) : ({ mode: 'legacy' } as const);
-    const client = new Client({ name: 'cadre', version: '1' }, { versionNegotiation: era });
-    const provider =
-      'url' in server ? await loadAuthProvider(name, server, scope, OPENING_MILLISECONDS) : undefined;
-    const transport =
-      'url' in server
-        ? new StreamableHTTPClientTransport(new URL(server.url), {
-            fetch: fetchWith(server, scope, secrets, oauth),
-            ...omitUndefined({ authProvider: provider && oauth?.watchProvider(provider) }),
-          })
-        : await this.program(server, secrets, said);
-    // oxlint-disable-next-line unicorn/prefer-add-event-listener -- the client has no such method.
-    client.onclose = onClose;
+    caller: McpCaller,
+    holder: SessionHolder,
+    signal: AbortSignal,
+    work: (use: McpUse) => Promise<Result>,
+  ): Promise<Result> {
+    const scope = dependsOnScope(server) ? scopeFields(caller) : undefined;
+    const key = makeKey(server, scope);
+    const handshake = this.handshakes.get(key);
+    if (handshake !== undefined && this.find(key, holder) === undefined) await orAborted(handshake, signal);
+    signal.throwIfAborted();
+    const entry = this.find(key, holder) ?? this.add(key, name, server, scope, holder);
+    const { connection } = entry;
+    if (connection.hasSession) entry.lease.take(holder);
+    entry.users += 1;
+    clearTimeout(entry.timer);
     try {
-      await client.connect(transport, { timeout: OPENING_MILLISECONDS });
-      return client;
-    } catch (error) {
-      await client.close().catch(() => undefined);
-      throw error;
+      return await connection.run(name, await connection.open(signal, caller.artifacts), signal, work);
+    } finally {
+      entry.users -= 1;
+      this.rest(entry);
     }
   }
 
-  /** Creates the transport of a program and tracks its process id while it runs. */
-  private async program(
-    { command, args = [], env = {}, cwd }: McpProgram,
-    secrets: Secrets,
-    said: { text: string },
-  ) {
-    // oxlint-disable-next-line eslint/no-restricted-imports -- a package, not our folder `client`.
-    const { StdioClientTransport, DEFAULT_INHERITED_ENV_VARS } = await import(
-      '@modelcontextprotocol/client/stdio'
+  /** Returns the connection that `holder` should use, if the pool has one. */
+  private find(key: string, holder: SessionHolder): Entry | undefined {
+    const open = [...this.entries].filter((entry) => entry.key === key && !entry.connection.isRetired);
+    const sessions = open.filter(({ connection }) => connection.hasSession);
+    const free = sessions.filter((entry) => isIdle(entry) && entry.lease.isOpenTo(holder));
+    return (
+      sessions.find(({ lease }) => lease.holder === holder) ??
+      free.findLast(({ lease }) => lease.isReservedFor(holder)) ??
+      free.at(-1) ??
+      open.find(({ connection }) => !connection.hasSession)
     );
-    const { programs, endPrograms } = this;
-    class Program extends StdioClientTransport {
-      override async start(): Promise<void> {
-        await super.start();
-        const { pid } = this;
-        if (pid === null) return;
-        if (programs.size === 0) process.once('exit', endPrograms);
-        programs.add(pid);
-        const ended = this.onclose;
-        // oxlint-disable-next-line unicorn/prefer-add-event-listener -- a transport has no such method.
-        this.onclose = () => {
-          programs.delete(pid);
-          if (programs.size === 0) process.off('exit', endPrograms);
-          ended?.();
-        };
-      }
+  }
+
+  private add(
+    key: string,
+    name: string,
+    server: McpServer,
+    scope: TaskScope | undefined,
+    { owner }: SessionHolder,
+  ): Entry {
+    const ready = needsOwnProcess(server) ? this.makeRoomForProgram() : undefined;
+    const connection = new McpConnection(name, server, scope, ready);
+    const entry: Entry = { key, connection, lease: new SessionLease(owner), users: 0 };
+    this.entries.add(entry);
+    if ('url' in server && !this.handshakes.has(key)) {
+      const handshake = connection.opening.finally(() => this.handshakes.delete(key));
+      handshake.catch(() => undefined);
+      this.handshakes.set(key, handshake);
     }
-    const program = new Program({
-      command,
-      args: [...args],
-      env: { ...withoutInherited(DEFAULT_INHERITED_ENV_VARS), ...env },
-      stderr: 'pipe',
-      ...omitUndefined({ cwd }),
-    });
-    program.stderr?.on('data', (chunk: Buffer) => {
-      // Hide secrets before truncating, since a truncated secret would not be recognised.
-      said.text = lastCharacters(secrets.hide(said.text + chunk.toString()), SAID_MAXIMUM_LENGTH);
-    });
-    return program;
+    return entry;
   }
 
-  /** Stops new calls from using the connection. */
-  private retire(connection: Connection): void {
-    connection.failed = true;
-    if (this.open.get(connection.key) === connection) this.open.delete(connection.key);
+  /** Stops unused programs beyond the limit. Resolves when one more may start. */
+  private makeRoomForProgram(): Promise<unknown> {
+    const isProgram = ({ connection }: Entry): boolean => needsOwnProcess(connection.server);
+    const running = [...this.entries].filter(isProgram);
+    const excess = running.length + 1 - this.limits.programs;
+    this.evict(running, excess);
+    const stopping = [...this.closing].filter(([entry]) => isProgram(entry)).map(([, closed]) => closed);
+    return Promise.all(excess + stopping.length > 0 ? stopping : []);
   }
 
-  private rest(connection: Connection): void {
-    if (connection.users > 0) return;
-    if (connection.failed) return this.shut(connection);
-    connection.timer = setTimeout(() => this.shut(connection), this.idle);
-    connection.timer.unref();
-    if (connection.scope !== undefined) this.idleScoped.add(connection);
-    const [oldest] = this.idleScoped;
-    if (oldest !== undefined && this.idleScoped.size > this.idleScopedMaximum) this.shut(oldest);
+  /** Closes up to `count` unused connections. Those that are reserved for a step come last. */
+  private evict(entries: readonly Entry[], count: number): void {
+    const rank = ({ connection, lease }: Entry): number => Number(lease.isReserved && !connection.isRetired);
+    const idle = entries.filter(isIdle).toSorted((a, b) => rank(a) - rank(b));
+    for (const entry of idle.slice(0, Math.max(0, count))) this.shut(entry);
   }
 
-  private shut(connection: Connection): void {
-    clearTimeout(connection.timer);
-    this.idleScoped.delete(connection);
-    this.retire(connection);
-    const closed = connection.opening
-      .then(async (client) => {
-        if (connection.scope !== undefined) await endSession(client);
-        await client.close();
-      })
-      .catch(() => undefined)
-      .finally(() => this.closing.delete(closed));
-    this.closing.add(closed);
+  /** Starts the idle time of a connection, if it is unused. */
+  private rest(entry: Entry): void {
+    const { connection, lease } = entry;
+    if (connection.isRetired && entry.users === 0) return this.shut(entry);
+    if (!isIdle(entry) || !this.entries.delete(entry)) return;
+    this.entries.add(entry);
+    const { idle, longIdle, idleAddresses } = this.limits;
+    clearTimeout(entry.timer);
+    const isAwaited = connection.hasSession && (lease.isReserved || lease.isOfThread);
+    entry.timer = setTimeout(() => this.shut(entry), isAwaited ? longIdle : idle).unref();
+    const addresses = [...this.entries].filter((one) => 'url' in one.connection.server && isIdle(one));
+    this.evict(addresses, addresses.length - idleAddresses);
   }
+
+  private shut(entry: Entry): void {
+    clearTimeout(entry.timer);
+    if (!this.entries.delete(entry)) return;
+    const closed = entry.connection.close().finally(() => this.closing.delete(entry));
+    this.closing.set(entry, closed);
+  }
+}
+
+function isIdle({ users, connection, lease }: Entry): boolean {
+  return users === 0 && (!connection.hasSession || lease.holder === undefined);
 }
 
 /** MCP connections of this process. */
 export const CONNECTIONS = new McpConnections();
 
 /**
- * Closes all connections to MCP servers. Without this call, they close after a minute without use, or when
- * the process exits.
+ * Closes all connections to MCP servers, and ends their sessions. Without this call, they close after their idle
+ * time. Local servers end with the process at the latest.
  */
 export function closeMcpServers(): Promise<void> {
   return CONNECTIONS.close();
@@ -304,17 +227,19 @@ export function closeMcpServers(): Promise<void> {
 const NUMBERS = new WeakMap<object, number>();
 let lastNumber = 0;
 
-function keyOf(server: McpServer, scope: TaskScope | undefined): string {
+function makeKey(server: McpServer, scope: TaskScope | undefined): string {
+  const { shared = false } = server;
   if ('url' in server) {
     return canonicalJson([
       server.url,
       numberOf(server.headers),
       numberOf(server.authProvider),
       scope ?? null,
+      shared,
     ]);
   }
   const { command, args = [], env = {}, cwd = '' } = server;
-  return digest(canonicalJson([command, args, env, cwd]));
+  return digest(canonicalJson([command, args, env, cwd, shared]));
 }
 
 function numberOf(option: object | undefined): number {
@@ -323,145 +248,4 @@ function numberOf(option: object | undefined): number {
   if (known !== undefined) return known;
   NUMBERS.set(option, (lastNumber += 1));
   return lastNumber;
-}
-
-/** Asks the server to end the session, if there is one. Otherwise it would keep one for each past user. */
-async function endSession({ transport }: Client): Promise<void> {
-  const { StreamableHTTPClientTransport } = await load();
-  if (!(transport instanceof StreamableHTTPClientTransport)) return;
-  await orAborted(transport.terminateSession(), AbortSignal.timeout(SESSION_END_MILLISECONDS)).catch(
-    () => undefined,
-  );
-}
-
-function secretsOf(server: McpServer): Secrets {
-  const secrets = new Secrets();
-  if ('url' in server) {
-    const { password, searchParams, search } = new URL(server.url);
-    for (const secret of [password, decodeURIComponent(password), search, ...searchParams.values()]) {
-      secrets.addParts(secret, HIDDEN);
-    }
-  } else for (const value of Object.values(server.env ?? {})) secrets.addParts(value, HIDDEN);
-  return secrets;
-}
-
-/**
- * Returns the variables that the program must not inherit. The MCP client passes on more than PATH and HOME.
- * On Windows nothing is removed, since programs need those variables to start.
- */
-function withoutInherited(inherited: readonly string[]): Record<string, string> {
-  if (process.platform === 'win32') return {};
-  const kept = ['PATH', 'HOME'];
-  const left = inherited.filter((name) => !kept.includes(name)).map((name) => [name, undefined]);
-  // Node omits undefined variables, which the client's type does not allow.
-  return Object.fromEntries(left) as Record<string, string>;
-}
-
-function fetchWith(
-  server: McpAddress,
-  scope: TaskScope,
-  secrets: Secrets,
-  oauth: OAuthWatch | undefined,
-): typeof fetch {
-  return async (url, init) => {
-    const headers = new Headers(init?.headers);
-    const send = async (): Promise<Response> => bounded(await fetch(url, { ...init, headers }));
-    oauth?.readHeaders(headers);
-    if (oauth !== undefined) {
-      // The authorization server does not get the headers of the MCP server.
-      const target = new URL(url instanceof Request ? url.url : url);
-      if (init?.body instanceof URLSearchParams) return oauth.requestToken(target.href, init.body, send);
-      if (target.origin !== new URL(server.url).origin) return send();
-    }
-    for (const [name, value] of Object.entries((await loadHeaders(server, scope)) ?? {})) {
-      if (oauth !== undefined && name.toLowerCase() === 'authorization') {
-        throw new CadreError(
-          'ConfigInvalid',
-          'Expected `headers` of an MCP server with `authProvider` to have no Authorization header. Remove one of the two',
-        );
-      }
-      secrets.addParts(value, HIDDEN);
-      headers.set(name, value);
-    }
-    const response = await send();
-    oauth?.readStatus(response.status, headers);
-    return response;
-  };
-}
-
-function bounded(response: Response): Response {
-  if (!response.ok || response.body === null) return response;
-  let bytes = 0;
-  const limit = new TransformStream<Uint8Array, Uint8Array>({
-    transform(chunk, controller) {
-      bytes += chunk.byteLength;
-      if (bytes > RESPONSE_MAXIMUM_BYTES) controller.error(new Error('The response is larger than 16 MB'));
-      else controller.enqueue(chunk);
-    },
-  });
-  return new Response(response.body.pipeThrough(limit), response);
-}
-
-/**
- * Returns true for an error that the server sent by JSON-RPC, which means that the connection works. Such
- * errors have a number as their code. Errors of the MCP client have a string.
- */
-function isAnswer(error: unknown): boolean {
-  if (!(error instanceof Error) || error.name === 'AbortError') return false;
-  return typeof (error as { code?: unknown }).code === 'number';
-}
-
-/** Returns the HTTP status with which the server has refused a request. */
-function refusingStatus(error: unknown): number | undefined {
-  const status = valueAt(error, ['data', 'status']);
-  // A gateway may report a timeout (408) or a closed connection (499) after the call has started.
-  const isRefusing = typeof status === 'number' && status >= 400 && status < 499 && status !== 408;
-  return isRefusing && !isAnswer(error) ? status : undefined;
-}
-
-/** Returns the failure of the step if the server refuses the credentials. */
-function loginFailure(error: unknown, name: string, oauth: OAuthWatch | undefined): CadreError | undefined {
-  if (oauth !== undefined) return oauth.failure(error, name);
-  if (refusingStatus(error) !== 401) return undefined;
-  return new CadreError(
-    'ConfigInvalid',
-    `The MCP server "${name}" refused the login (401). Give \`mcp.${name}\` valid credentials in \`headers\` or \`authProvider\`, and resume the task`,
-  );
-}
-
-/** Returns the error that the model gets. */
-function callFailure(error: unknown, name: string, { transport }: Client, secrets: Secrets): Error {
-  const said = oneLine(secrets.hide(failureInfo(error).message), MESSAGE_MAXIMUM_LENGTH);
-  if (isAnswer(error)) return new Error(said);
-  const status = refusingStatus(error);
-  if (status === undefined) {
-    return new Error(
-      `The MCP server "${name}" did not answer: ${said}. It is not known whether the call had an effect.`,
-    );
-  }
-  const refused = `The MCP server "${name}" refused the request with status ${status}: ${said}`;
-  // The specification requires 404 for an unknown session, but many servers send 400.
-  const isUnknown = status === 404 || (status === 400 && /session/i.test(said));
-  return isUnknown && transport?.sessionId !== undefined ? new SessionEnded(refused) : new Error(refused);
-}
-
-/** Creates the ToolsUnavailable error. Omits `cause`, which may contain the request with its secrets. */
-function unavailable(error: unknown, name: string, secrets: Secrets, said: string): CadreError {
-  // The MCP client wraps errors that `fetch` throws during the handshake.
-  const own = [error, valueAt(error, ['cause']), valueAt(error, ['data', 'cause'])].find(isCadreError);
-  if (own !== undefined) return own;
-  const { message } = failureInfo(error);
-  const code = findSystemCode(error) ?? '';
-  const problem = message.includes(code) ? message : `${message} (${code})`;
-  const all = secrets.hide(said === '' ? problem : `${problem}; its output: ${said}`);
-  const words = oneLine(all, MESSAGE_MAXIMUM_LENGTH);
-  return new CadreError('ToolsUnavailable', `The MCP server "${name}" cannot be reached: ${words}`);
-}
-
-function endProcess(pid: number): void {
-  try {
-    process.kill(pid);
-  } catch {
-    // The process has already exited.
-  }
 }

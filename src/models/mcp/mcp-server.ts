@@ -34,6 +34,11 @@ interface CommonFields {
   readonly repeatable?: boolean;
   /** The default of `onFailure` for the server's tools. Default `fail`. */
   readonly onFailure?: 'fail' | 'return';
+  /**
+   * True if the server keeps no state between calls, so that all tasks and tenants can share one process or session.
+   * Default false: a session belongs to one task or thread, and to one running step at a time.
+   */
+  readonly shared?: boolean;
   /** Timeout per call. Default 1 minute; 1 ms to 1 hour. */
   readonly timeout?: Duration;
   /** Maximum size of a result in bytes. The rest is cut off. Default 262,144; 1,024 to 1,048,576. */
@@ -92,6 +97,7 @@ export type McpServers = Readonly<Record<string, McpServer>>;
 const COMMON = [
   'tools',
   'pinned',
+  'shared',
   'repeatable',
   'onFailure',
   'timeout',
@@ -118,6 +124,11 @@ const RESULT_BYTES_RANGE = [1024, 1024 * 1024] as const;
 /** Returns the timeout per call in ms. */
 export function timeoutOf({ timeout }: McpServer): number {
   return timeout === undefined ? TIMEOUT_MILLISECONDS : durationMs(timeout);
+}
+
+/** Returns true if each session of `server` is a local process. */
+export function needsOwnProcess(server: McpServer): boolean {
+  return 'command' in server && server.shared !== true;
 }
 
 export function resultBytesOf({ maxResultBytes = RESULT_BYTES }: McpServer): number {
@@ -179,7 +190,7 @@ export function isAuthProvider(value: unknown): boolean {
 }
 
 function checkCommon(agent: string, of: string, server: McpServer): void {
-  const { tools, pinned, repeatable, onFailure } = server;
+  const { tools, pinned, shared = false, repeatable, onFailure } = server;
   checkRights(agent, of, omitUndefined({ repeatable, onFailure }));
   if (tools !== 'all' && (!isRecord(tools) || Object.keys(tools).length === 0)) {
     throw invalid(
@@ -198,6 +209,7 @@ function checkCommon(agent: string, of: string, server: McpServer): void {
   }
   if (pinned !== undefined && !isText(pinned))
     throw invalid(agent, `${of}.pinned`, 'a non-empty string', pinned);
+  if (typeof shared !== 'boolean') throw invalid(agent, `${of}.shared`, 'true or false', shared);
   const timeout = timeoutOf(server);
   if (!(timeout >= 1 && timeout <= TIMEOUT_MAXIMUM_MILLISECONDS)) {
     throw invalid(agent, `${of}.timeout`, '1 ms to 1 hour', server.timeout);

@@ -6,19 +6,21 @@
  * 3. A call never runs twice. If it fails, the model gets the error.
  */
 import type { JSONSchema7 } from '@ai-sdk/provider';
+import type { ModelMessage } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
 import { CadreError } from '../../core/errors/failures';
-import { canonicalJson, isRecord, jsonBytes } from '../../core/values/json';
+import { scopeOf } from '../../core/task/task-scope';
+import { canonicalJson, jsonBytes } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
-import { truncateBytes } from '../tools/cut-bytes';
 import { modelToolName } from './active-servers';
+import { callMcpTool } from './call-mcp-tool';
 import { CONNECTIONS, type McpCaller } from './mcp-connections';
-import { type McpServer, type McpServers, resultBytesOf, timeoutOf } from './mcp-server';
-import { convertResult } from './result-pictures';
+import { type McpServer, type McpServers, timeoutOf } from './mcp-server';
+import { findLastCall } from './session-note';
+import { holdSessions } from './step-sessions';
 import { digest } from '../../util/digest';
-import type { ShownResult } from '../tools/tool-output';
 import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-types';
 
 /** Description of a tool by its server. */
@@ -33,6 +35,11 @@ interface ToolDescription {
 export interface OpenedTools {
   readonly tools: Readonly<Record<string, AiTool>>;
   readonly rights: Readonly<Record<string, ToolRights>>;
+}
+
+interface CallOptions extends ToolOptions {
+  readonly toolCallId: string;
+  readonly messages: readonly ModelMessage[];
 }
 
 /** Maximum length of a tool name that all providers accept. */
@@ -53,9 +60,11 @@ export async function openMcpTools(
   taken: readonly string[],
   context: AgentContext,
 ): Promise<OpenedTools> {
+  const holder = await holdSessions(servers, context);
+  const caller: McpCaller = { ...scopeOf(context), artifacts: context.artifacts, holder };
   // Sent concurrently, but in a fixed order, so that a retry finds the records in the same order.
   const listing = Object.entries(servers).map(async ([name, server]) => {
-    return { name, server, list: await recordedList(agent, name, server, context) };
+    return { name, server, list: await recordedList(agent, name, server, context, caller) };
   });
   await Promise.allSettled(listing);
   const tools: Record<string, AiTool> = {};
@@ -63,6 +72,7 @@ export async function openMcpTools(
   const { jsonSchema } = aiSdk();
   for (const { name, server, list } of await Promise.all(listing)) {
     context.decide(offeredDecision(name, list));
+    const names = list.map((tool) => modelToolName(name, tool.name));
     for (const tool of list) {
       const known = modelToolName(name, tool.name);
       if (known.length > NAME_MAXIMUM_LENGTH || taken.includes(known) || Object.hasOwn(tools, known)) {
@@ -75,8 +85,14 @@ export async function openMcpTools(
       tools[known] = {
         description: tool.description,
         inputSchema: jsonSchema(tool.inputSchema as JSONSchema7),
-        execute: (input: unknown, { cadre }: ToolOptions) =>
-          call(name, server, context, tool.name, input, cadre.signal),
+        execute: (input: unknown, { cadre: { signal }, toolCallId, messages }: CallOptions) =>
+          callMcpTool(name, server, caller, {
+            tool,
+            input,
+            toolCallId,
+            lastCall: findLastCall(messages, names),
+            signal,
+          }),
       } as unknown as AiTool;
       rights[known] = rightsOf(server, tool.name, tool.readOnlyHint);
     }
@@ -100,7 +116,7 @@ function rightsOf(
   readOnlyHint?: true,
 ): ToolRights {
   const configured = tools === 'all' ? {} : (tools[tool] ?? {});
-  // `call` has already truncated the result by the server's `maxResultBytes`.
+  // `callMcpTool` has already truncated the result by the server's `maxResultBytes`.
   return {
     ...omitUndefined({ repeatable, onFailure, readOnlyHint }),
     ...configured,
@@ -112,9 +128,9 @@ function recordedList(
   agent: string,
   name: string,
   server: McpServer,
-  context: AgentContext,
+  { calls, signal }: AgentContext,
+  caller: McpCaller,
 ): Promise<readonly ToolDescription[]> {
-  const { calls, signal } = context;
   const { tools, pinned = null } = server;
   return calls.run({
     kind: 'tool',
@@ -122,14 +138,26 @@ function recordedList(
     trace: false,
     request: { server: name, tools: tools === 'all' ? tools : Object.keys(tools), pinned },
     run: async () => {
-      const list = await CONNECTIONS.use(name, server, context, signal, async ({ client, secrets }) => {
-        const given = await client.listTools(undefined, {
-          signal,
-          timeout: timeoutOf(server),
-          cacheMode: 'refresh',
-        });
-        return given.tools.map((tool) => secrets.hideIn(offeredOf(tool)) as ToolDescription);
-      }).catch((error: unknown) => {
+      const list = await CONNECTIONS.use(
+        name,
+        server,
+        caller,
+        signal,
+        async ({ client, secrets, connection }) => {
+          const given = await client
+            .listTools(undefined, {
+              signal,
+              timeout: timeoutOf(server),
+              cacheMode: 'refresh',
+            })
+            .catch((error: unknown) => {
+              // A program that hangs would fail every attempt of the step.
+              if ('command' in server && !signal.aborted) connection.isRetired = true;
+              throw error;
+            });
+          return given.tools.map((tool) => secrets.hideIn(offeredOf(tool)) as ToolDescription);
+        },
+      ).catch((error: unknown) => {
         if (signal.aborted) throw error;
         if (error instanceof CadreError && error.type !== 'ToolsUnavailable') throw error;
         // With `server`, the step can get extra attempts. A failed call of a tool gets none.
@@ -242,29 +270,4 @@ function offeredDecision(server: string, list: readonly ToolDescription[]) {
     rationale: `The MCP server "${server}" offers ${names === '' ? 'no tools' : names}`,
     evidence: { server, pinned },
   };
-}
-
-/**
- * Calls a tool and returns its result as text, with its pictures for the model. If the tool fails, throws an Error
- * with the server's message for the model.
- */
-async function call(
-  name: string,
-  server: McpServer,
-  scope: McpCaller,
-  tool: string,
-  input: unknown,
-  signal: AbortSignal,
-): Promise<string | ShownResult> {
-  if (!isRecord(input)) throw new Error('Expected the input to be an object');
-  const timeout = timeoutOf(server);
-  const outcome = await CONNECTIONS.use(name, server, scope, signal, async ({ client, secrets }) => {
-    const result = await client.callTool(
-      { name: tool, arguments: input },
-      { signal, timeout, maxTotalTimeout: timeout },
-    );
-    return convertResult(result, (text) => truncateBytes(secrets.hide(text), resultBytesOf(server)));
-  });
-  if (outcome instanceof Error) throw outcome;
-  return outcome;
 }

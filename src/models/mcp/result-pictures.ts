@@ -5,7 +5,7 @@ import { imageHeader } from '../file-tokens/image-header';
 import { FILES_MAXIMUM_LENGTH } from '../pictures/choose-delivery';
 import { PICTURES_MAXIMUM } from '../pictures/picture-room';
 import { FROM_MCP } from '../pictures/result-files';
-import { ShownResult } from '../tools/tool-output';
+import type { RecordedOutput } from '../tools/tool-types';
 import { formatResult } from './result-text';
 
 interface Picture {
@@ -15,17 +15,14 @@ interface Picture {
   readonly providerOptions: typeof FROM_MCP;
 }
 
-/** Returns an Error if the tool has failed. `clean` removes secrets from a text, and limits its size. */
-export function convertResult(
-  result: CallToolResult,
-  clean: (text: string) => string,
-): string | ShownResult | Error {
+/** Returns the record of a result. `clean` removes secrets from a text, and limits its size. */
+export function convertResult(result: CallToolResult, clean: (text: string) => string): RecordedOutput {
   const output = clean(formatResult(result));
-  if (result.isError === true) return new Error(output);
+  if (result.isError === true) return { error: output };
   const pictures = findPictures(result.content);
-  if (pictures.size === 0) return output;
+  if (pictures.size === 0) return { output };
   const text = clean(formatResult(result, [...pictures.keys()]));
-  return new ShownResult(output, { type: 'content', value: [{ type: 'text', text }, ...pictures.values()] });
+  return { output, modelOutput: { type: 'content', value: [{ type: 'text', text }, ...pictures.values()] } };
 }
 
 /** Returns the pictures to record, by their blocks. Leaves out those that no request could have. */

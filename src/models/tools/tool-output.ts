@@ -13,12 +13,9 @@ export const RETURNS_JSON = Symbol.for('cadre.returnsJson');
 /** Marks a tool that Cadre has added, so that its results are not the user's texts. */
 export const ADDED_TOOL = Symbol.for('cadre.addedTool');
 
-/** The result of a tool of which the model gets more than pages, hooks and traces do, such as pictures. */
-export class ShownResult {
-  constructor(
-    readonly output: string,
-    readonly modelOutput: ModelOutput,
-  ) {}
+/** The result of a tool that makes its own record, such as an MCP tool with its pictures and notes. */
+export class ReadyRecord {
+  constructor(readonly record: RecordedOutput) {}
 }
 
 /**
@@ -29,8 +26,7 @@ export async function recordOutput(
   tool: AiTool,
   call: { readonly toolCallId: string; readonly input: unknown; readonly output: unknown },
 ): Promise<RecordedOutput> {
-  if (call.output instanceof ShownResult)
-    return { output: call.output.output, modelOutput: call.output.modelOutput };
+  if (call.output instanceof ReadyRecord) return call.output.record;
   if (isResultTooDeep(call.output)) return { error: RESULT_TOO_DEEP };
   if (RETURNS_JSON in tool) return { output: copyData(call.output) ?? null };
   const { output, isExact } = copyOutput(call.output);

@@ -72,7 +72,7 @@ describe('the tools of a server', () => {
       parameters: { properties: { path: { type: 'string' } } },
     });
     expect(told()).toMatch(
-      /^<untrusted id="[0-9a-f]{16}" from="tool files_read_file">\nthe text of a.txt\n<\/untrusted id="[0-9a-f]{16}">$/,
+      /^<untrusted id="[0-9a-f]{16}" from="tool files_read_file">\nthe text of a.txt\n<\/untrusted id="[0-9a-f]{16}">\n\[This call began a new session of the MCP server files\. .*\]$/,
     );
     expect(decisions).toMatchObject([
       {
@@ -174,7 +174,7 @@ describe('an MCP program', () => {
     expect(environment['TOKEN']).toBe('[hidden]');
   });
 
-  test('is started once for all agents, and again after its end, and the model gets its error', async () => {
+  test('is started once for the steps of a task, and again after its end, and the model gets its error', async () => {
     const tools = { read_file: { effect: 'read' }, end: { effect: 'read' } } as const;
     await call(program({ tools }), reads);
     await call(program({ tools: { read_file: {} } }), reads);
@@ -191,7 +191,7 @@ describe('an MCP program', () => {
   });
 
   test('is closed after a while without use', async () => {
-    const connections = new McpConnections(50);
+    const connections = new McpConnections({ idle: 50 });
     const { signal } = new AbortController();
     const list = () => connections.use('files', program(), {}, signal, ({ client }) => client.listTools());
     await list();

@@ -128,15 +128,16 @@ test.each<[string, Partial<McpAddress>]>([
   );
   expect(await Promise.all(scopes.map((scope) => readMail(options, scope)))).toEqual(expected);
   expect(await readMail(options, scopeOf('bob'))).toBe(expected[1]);
-  expect(opened.toSorted()).toEqual(['acme_ada', 'acme_bob', 'globex_ada']);
+  expect(new Set(opened)).toEqual(new Set(['acme_ada', 'acme_bob', 'globex_ada']));
+  expect(opened.filter((user) => user === 'acme_bob')).toHaveLength(1);
   expect(intruders).toEqual([]);
 });
 
 test.each<[string, Partial<McpAddress>]>([
   ['headers without a parameter', { headers: () => ({ Authorization: 'Bearer canary-team' }) }],
   ['one authProvider', { authProvider: { token: async () => 'canary-team' } }],
-])('with %s, all users share one connection', async (_name, options) => {
-  for (const user of ['ada', 'bob']) await readMail(options, scopeOf(user));
+])('with %s, all users share one connection of a shared server', async (_name, options) => {
+  for (const user of ['ada', 'bob']) await readMail({ ...options, shared: true }, scopeOf(user));
   expect(opened).toEqual(['team']);
 });
 
@@ -155,6 +156,11 @@ test.each([
 ])('the function %s may depend on the user: %s', (source, expected) => {
   const options = { headers: runInThisContext(`(${source})`) as typeof headers };
   expect(dependsOnScope(address(options))).toBe(expected);
+});
+
+test('users with their own credentials do not share the connection of a shared server', async () => {
+  for (const user of ['ada', 'bob', 'ada']) await readMail({ headers, shared: true }, scopeOf(user));
+  expect([opened, intruders]).toEqual([['acme_ada', 'acme_bob'], []]);
 });
 
 test('a function that changes its argument does not change the user of the connection', async () => {
@@ -190,16 +196,16 @@ test('a token in place of a provider is refused, and is not in the message', asy
   );
 });
 
-test('the least recently used idle connection of a user is closed, and its session ends', async () => {
-  const connections = new McpConnections(600_000, 2);
+test('the least recently used idle connection is closed, and its session ends', async () => {
+  const connections = new McpConnections({ idle: 600_000, idleAddresses: 2 });
   const list = (user: string, mail = address({ headers })) =>
     connections.use('mail', mail, scopeOf(user), signal, ({ client }) => client.listTools());
   await list('any', address({ headers: () => ({ Authorization: 'Bearer canary-team' }) }));
   await list('busy');
   await connections.use('mail', address({ headers }), scopeOf('busy'), signal, async () => {
     for (const user of ['ada', 'bob', 'ada', 'eve']) await list(user);
-    await pollUntil(() => sessions.size === 4, { interval: 10 });
-    expect(openUsers()).toEqual(['team', 'acme_busy', 'acme_ada', 'acme_eve']);
+    await pollUntil(() => sessions.size === 3, { interval: 10 });
+    expect(openUsers()).toEqual(['acme_busy', 'acme_ada', 'acme_eve']);
   });
   await connections.close();
   expect(opened).toHaveLength(5);
@@ -207,7 +213,7 @@ test('the least recently used idle connection of a user is closed, and its sessi
 
 test('more than 256 users leave 256 connections open', async () => {
   const length = rounds(270, 1000);
-  const connections = new McpConnections(600_000);
+  const connections = new McpConnections({ idle: 600_000 });
   const users = Array.from({ length }, (_, index) => `user${index}`).values();
   const work = async (): Promise<void> => {
     for (const user of users) {

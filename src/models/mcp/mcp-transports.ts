@@ -1,0 +1,165 @@
+/** Creates the transports of MCP connections: a local program, or HTTP. */
+import type { StreamableHTTPClientTransport as HttpTransport, Transport } from '@modelcontextprotocol/client';
+import { CadreError } from '../../core/errors/failures';
+import type { TaskScope } from '../../core/task/task-scope';
+import { lastCharacters } from '../../core/text/one-line';
+import { Secrets } from '../../core/text/secrets';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { STREAM_ENDED } from './mcp-failures';
+import { HIDDEN, type OAuthWatch } from './mcp-oauth';
+import { loadAuthProvider, loadHeaders } from './mcp-scope';
+import type { McpAddress, McpProgram, McpServer } from './mcp-server';
+
+/** Starting a program may include its download. */
+export const OPENING_MILLISECONDS = 60_000;
+/** Maximum size of one HTTP response. For programs, the MCP client has its own limit of 10 MB. */
+const RESPONSE_MAXIMUM_BYTES = 16 * 1024 * 1024;
+const OUTPUT_MAXIMUM_LENGTH = 2000;
+
+/** The process ids of running programs. They end with this process at the latest. */
+const PROGRAMS = new Set<number>();
+
+/** Creates the transport of a program. `stderr` gets the end of its error output, without secrets. */
+export async function makeProgramTransport(
+  { command, args = [], env = {}, cwd }: McpProgram,
+  secrets: Secrets,
+  stderr: { text: string },
+): Promise<Transport> {
+  // oxlint-disable-next-line eslint/no-restricted-imports -- a package, not our folder `client`.
+  const { StdioClientTransport, DEFAULT_INHERITED_ENV_VARS } = await import(
+    '@modelcontextprotocol/client/stdio'
+  );
+  class Program extends StdioClientTransport {
+    override async start(): Promise<void> {
+      await super.start();
+      const { pid } = this;
+      if (pid === null) return;
+      if (PROGRAMS.size === 0) process.once('exit', endPrograms);
+      PROGRAMS.add(pid);
+      const ended = this.onclose;
+      // oxlint-disable-next-line unicorn/prefer-add-event-listener -- a transport has no such method.
+      this.onclose = () => {
+        PROGRAMS.delete(pid);
+        if (PROGRAMS.size === 0) process.off('exit', endPrograms);
+        ended?.();
+      };
+    }
+  }
+  const program = new Program({
+    command,
+    args: [...args],
+    env: { ...withoutInherited(DEFAULT_INHERITED_ENV_VARS), ...env },
+    stderr: 'pipe',
+    ...omitUndefined({ cwd }),
+  });
+  program.stderr?.on('data', (chunk: Buffer) => {
+    // Hide secrets before truncating, since a truncated secret would not be recognised.
+    stderr.text = lastCharacters(secrets.hide(stderr.text + chunk.toString()), OUTPUT_MAXIMUM_LENGTH);
+  });
+  return program;
+}
+
+/** Creates the transport of an HTTP server, with the credentials of `scope`. */
+export async function makeHttpTransport(
+  name: string,
+  server: McpAddress,
+  scope: TaskScope,
+  secrets: Secrets,
+  oauth: OAuthWatch | undefined,
+): Promise<Transport> {
+  const { StreamableHTTPClientTransport } = await import('@modelcontextprotocol/client');
+  /** Fails a request when its stream ends. Otherwise the client would wait until the timeout. */
+  class Http extends StreamableHTTPClientTransport {
+    override send(...[message, options]: Parameters<HttpTransport['send']>): Promise<void> {
+      if (!('id' in message && 'method' in message && message.method.startsWith('tools/')))
+        return super.send(message, options);
+      // The client ignores this error if the request has its response.
+      const onRequestStreamEnd = (): void =>
+        this.onmessage?.({ jsonrpc: '2.0', id: message.id, error: STREAM_ENDED });
+      return super.send(message, { ...options, onRequestStreamEnd });
+    }
+  }
+  const provider = await loadAuthProvider(name, server, scope, OPENING_MILLISECONDS);
+  return new Http(new URL(server.url), {
+    fetch: fetchWith(server, scope, secrets, oauth),
+    ...omitUndefined({ authProvider: provider && oauth?.watchProvider(provider) }),
+  });
+}
+
+export function collectSecrets(server: McpServer): Secrets {
+  const secrets = new Secrets();
+  if ('url' in server) {
+    const { password, searchParams, search } = new URL(server.url);
+    for (const secret of [password, decodeURIComponent(password), search, ...searchParams.values()]) {
+      secrets.addParts(secret, HIDDEN);
+    }
+  } else for (const value of Object.values(server.env ?? {})) secrets.addParts(value, HIDDEN);
+  return secrets;
+}
+
+/**
+ * Returns the variables that the program must not inherit. The MCP client passes on more than PATH and HOME.
+ * On Windows nothing is removed, since programs need those variables to start.
+ */
+function withoutInherited(inherited: readonly string[]): Record<string, string> {
+  if (process.platform === 'win32') return {};
+  const kept = ['PATH', 'HOME'];
+  const left = inherited.filter((name) => !kept.includes(name)).map((name) => [name, undefined]);
+  // Node omits undefined variables, which the client's type does not allow.
+  return Object.fromEntries(left) as Record<string, string>;
+}
+
+function fetchWith(
+  server: McpAddress,
+  scope: TaskScope,
+  secrets: Secrets,
+  oauth: OAuthWatch | undefined,
+): typeof fetch {
+  return async (url, init) => {
+    const headers = new Headers(init?.headers);
+    const send = async (): Promise<Response> => bounded(await fetch(url, { ...init, headers }));
+    oauth?.readHeaders(headers);
+    if (oauth !== undefined) {
+      // The authorization server does not get the headers of the MCP server.
+      const target = new URL(url instanceof Request ? url.url : url);
+      if (init?.body instanceof URLSearchParams) return oauth.requestToken(target.href, init.body, send);
+      if (target.origin !== new URL(server.url).origin) return send();
+    }
+    for (const [name, value] of Object.entries((await loadHeaders(server, scope)) ?? {})) {
+      if (oauth !== undefined && name.toLowerCase() === 'authorization') {
+        throw new CadreError(
+          'ConfigInvalid',
+          'Expected `headers` of an MCP server with `authProvider` to have no Authorization header. Remove one of the two',
+        );
+      }
+      secrets.addParts(value, HIDDEN);
+      headers.set(name, value);
+    }
+    const response = await send();
+    oauth?.readStatus(response.status, headers);
+    return response;
+  };
+}
+
+function bounded(response: Response): Response {
+  if (!response.ok || response.body === null) return response;
+  let bytes = 0;
+  const limit = new TransformStream<Uint8Array, Uint8Array>({
+    transform(chunk, controller) {
+      bytes += chunk.byteLength;
+      if (bytes > RESPONSE_MAXIMUM_BYTES) controller.error(new Error('The response is larger than 16 MB'));
+      else controller.enqueue(chunk);
+    },
+  });
+  return new Response(response.body.pipeThrough(limit), response);
+}
+
+function endPrograms(): void {
+  for (const pid of PROGRAMS) {
+    try {
+      process.kill(pid);
+    } catch {
+      // The process has already exited.
+    }
+  }
+}
