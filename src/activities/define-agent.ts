@@ -19,6 +19,7 @@ import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './definition/policy-fields';
 import { type AgentThrottle, checkThrottle } from './throttle';
 import { type KnownOptions, unknownFields } from '../core/errors/ignored-options';
+import type { TaskContext } from '../core/task/task-scope';
 import { invalid, without } from './definition/agent-fields';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
@@ -54,6 +55,11 @@ export interface AgentDefinition<Input, Output, Added = unknown> {
    * untrusted text. Default `write`. A model agent has the effect of its tools and delegates.
    */
   effect?: 'read' | 'write';
+  /**
+   * The sentence that follows an answer in this agent's threads if the turn has left work unfinished. A function gets
+   * the turn's context, so it can translate. Default: "Some of the requested work was not completed."
+   */
+  unfinishedNote?: string | ((context: TaskContext) => string | undefined);
   /** Daily budget (UTC) of the agent over all tasks. Default: no limit. */
   budget?: DailyBudget;
   /**
@@ -216,7 +222,9 @@ function checkDefinition<Input, Output>(definition: AgentDefinition<Input, Outpu
   if (typeof definition.act !== 'function') {
     throw new CadreError('ConfigInvalid', `Expected \`act\` of agent "${name}" to be a function`);
   }
-  const { effect = 'write' } = definition;
+  const { effect = 'write', unfinishedNote: note } = definition;
+  if (note !== undefined && typeof note !== 'function' && (typeof note !== 'string' || note.trim() === ''))
+    throw invalid(name, 'unfinishedNote', 'a non-empty string, or a function of the context', note);
   if (effect !== 'read' && effect !== 'write') throw invalid(name, 'effect', "'read' or 'write'", effect);
   if (effect === 'read' && definition.compensate !== undefined)
     throw invalid(name, 'effect', "'write' or left out, because the agent has `compensate`", effect);
@@ -274,6 +282,7 @@ const AGENT_FIELDS = {
   agents: true,
   trusted: true,
   effect: true,
+  unfinishedNote: true,
   budget: true,
   throttle: true,
   memory: true,

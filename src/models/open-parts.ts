@@ -4,6 +4,7 @@ import { openJobsPart } from './jobs/jobs-part';
 import { PartList } from './loop/part-list';
 import { openMemoryPart } from './memory/memory-part';
 import type { PartSetup } from './part-setup';
+import { openFinalCheck } from './rules/final-check';
 import type { DoubtSource } from './rules/find-doubts';
 import { openRulesPart } from './rules/rules-part';
 import { SteeringPart } from './steering/steering-part';
@@ -31,10 +32,11 @@ export async function openParts<Input, Output>(setup: PartSetup<Input, Output>):
   const board = openBoardPart(setup);
   const agentTools = collectTools(setup, own, [jobs, board, files, memory]);
   const rules = await openRulesPart(setup, agentTools, jobs?.paused ?? []);
+  const finalCheck = openFinalCheck(setup, agentTools);
   const steering = new SteeringPart(transcript.context);
   const output = { paragraphs: setup.outputParagraphs };
 
-  const list = [steering, jobs, board, files, rules, output, memory];
+  const list = [steering, jobs, board, files, rules, finalCheck, output, memory];
   const parts = new PartList(list.filter((part) => part !== undefined));
   return { parts, agentTools, workspace: files?.workspace, doubts: rules.doubts };
 }

@@ -329,6 +329,30 @@ describe('a cassette of an earlier version', () => {
     await replay.close();
   });
 
+  test.each(['openai/own', 'anthropic/own'])('answers the recovery check of %s with yes', async (model) => {
+    const input = z.object({ hotel: z.string() });
+    const run = ({ hotel }: z.infer<typeof input>) =>
+      hotel === 'Aurora' ? Promise.reject(new Error('Full')) : 'ok';
+    const book = { description: 'Books', input, trusted: true, run };
+    const record = await recording(({ turn }) => {
+      const hotel = ['Aurora', 'Bellavista'][turn - 1];
+      return hotel ? { kind: 'answer', toolCalls: [{ name: 'book', input: { hotel } }] } : 'The Bellavista.';
+    });
+    // Like 0.7.0, this agent makes no recovery check.
+    await callAgent(
+      modelAgent({ ...asker, model, tools: { book: { ...book, onFailure: 'return' } } }),
+      'Book',
+    );
+    await record.close();
+    downgradeCassette(path);
+    for (const mode of ['replay', 'upgrade', 'replay'] as const) {
+      const replay = await replaying({ mode });
+      const { output } = await callAgent(modelAgent({ ...asker, model, tools: { book } }), 'Book');
+      expect(output).toBe('The Bellavista.');
+      await replay.close();
+    }
+  });
+
   test.each([true, false])('can quote an answer with its commentary (streamed: %s)', async (stream) => {
     const agent = modelAgent({ ...asker, model: 'openai/own', stream });
     const record = await recording(() => ({ kind: 'answer', commentary: 'One moment.', text: 'Rome' }));

@@ -22,6 +22,8 @@ export interface WorkReport {
   readonly cutOff?: CutOff;
   /** Present if the model gave no answer after a write. */
   readonly silent?: true;
+  /** Present if the work is unfinished. Such a step completes only in a chat turn, or if a model has called it. */
+  readonly unfinished?: true;
   /** In the order of their first calls. */
   readonly calls: readonly CallCount[];
   /** Present if an earlier release began the conversation. The counts lack its calls. */

@@ -99,7 +99,7 @@ export class AnswerView {
   }
 
   /** Makes the message agree with the recorded answer, and ends all its parts. */
-  finish(answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'> | undefined): void {
+  finish(answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason' | 'unfinished'> | undefined): void {
     this.activity.finish();
     const groups = finishAnswer([...this.groups.values()], answer, (step) => !this.hidden.has(step));
     this.groups = new Map(groups.map((group, index) => [String(index), group]));

@@ -6,7 +6,7 @@ export function shortenOutcome(outcome: TurnOutcome, answer: ThreadMessage): Tur
   const text = readLastText(answer);
   const output = 'output' in outcome ? outcome.output : undefined;
   const isLastText = text !== undefined && output !== undefined && 'value' in output && output.value === text;
-  return isLastText ? { output: { value: null }, isLastText } : outcome;
+  return isLastText && !('note' in outcome) ? { output: { value: null }, isLastText } : outcome;
 }
 
 export function readOutcome({ outcome, messages }: EndedTurn): TurnOutcome {

@@ -26,11 +26,13 @@ export interface StoredGroup extends Omit<PartGroup, 'parts'> {
 /** `answer`: undefined if the turn never started. `speaks`: returns true for a step that answers the user. */
 export function finishAnswer(
   groups: readonly PartGroup[],
-  answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'> | undefined,
+  answer: Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason' | 'unfinished'> | undefined,
   speaks: (step: string) => boolean,
 ): PartGroup[] {
   const isComplete = answer !== undefined && answer.failure === undefined;
-  const recorded = isComplete ? answer.parts : [];
+  const recorded = isComplete ? [...answer.parts] : [];
+  // No step has streamed the note about unfinished work.
+  const note = answer?.unfinished ? recorded.splice(-1) : [];
   const calls = recorded.filter((part) => part.type === 'tool');
   for (const { parts, step } of groups) {
     for (const [slot, part] of parts) {
@@ -49,8 +51,12 @@ export function finishAnswer(
   // A worker of an earlier release does not mark the calls of an agent that does not stream.
   const unseen = speaking.some(({ kind }) => kind === 'answer') ? [] : calls;
   const missing = toUiParts([...unseen, ...(text === '' ? [] : [{ type: 'text' as const, text }])]);
-  const parts = new Map(missing.map((part, index) => [String(index), part]));
-  return [...groups, { step: ANSWER_STEP, kind: 'answer', parts }];
+  return [...groups, toAnswerGroup(missing), ...(note.length === 0 ? [] : [toAnswerGroup(toUiParts(note))])];
+}
+
+function toAnswerGroup(parts: readonly UiPart[]): PartGroup {
+  const slots = parts.map((part, index) => [String(index), part] as const);
+  return { step: ANSWER_STEP, kind: 'answer', parts: new Map(slots) };
 }
 
 /** Converts the parts that the model has seen. Turns of earlier releases have no others. */

@@ -31,6 +31,8 @@ export interface ThreadMessage {
   readonly stopReason?: 'stopWhen' | 'file' | 'silence';
   /** Present on the answer of a turn that completed with a text that was cut off at the agent's `maxOutputTokens`. */
   readonly finishReason?: 'length';
+  /** Present on the answer of a turn that completed with unfinished work. Its last part is the agent's `unfinishedNote`. */
+  readonly unfinished?: true;
   /** Present on the answer of a turn that the end of a background job has started. Such a turn has no user's message. */
   readonly notice?: Notice;
   /** The message as a chat page shows it. Present only with the option `ui`, and not in turns of earlier releases. */

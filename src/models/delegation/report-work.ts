@@ -33,7 +33,7 @@ export class DelegateEnding implements AnswerEnding {
 /** Adds the ending of a conversation to its attempt, unless it is clean. `matters`: true for a write tool or a delegate. */
 export function reportWork(
   attempt: AttemptState,
-  { calls = [], cutOff, hasUncountedCalls }: LoopState,
+  { calls = [], cutOff, hasUncountedCalls, isUnfinished }: LoopState,
   isSilent: boolean,
   matters: (tool: string) => boolean,
 ): void {
@@ -41,7 +41,7 @@ export function reportWork(
   const hasFailed = calls.some(
     (one) => hasUnfinishedCalls(one) && (one.name === undefined || matters(one.name)),
   );
-  if (cutOff === undefined && !isSilent && !hasFailed) return;
+  if (cutOff === undefined && !isSilent && !hasFailed && !isUnfinished) return;
   // Code that calls `act` can have several conversations.
   const before = attempt.report;
   attempt.report = {
@@ -50,6 +50,7 @@ export function reportWork(
       // The unusable answers of a silent model were its silence.
       cutOff: isSilent && cutOff === 'repairs' ? undefined : cutOff,
       partial: hasUncountedCalls,
+      unfinished: isUnfinished,
     }),
     ...(isSilent && { silent: true }),
     calls: limitCounts(addCounts(before?.calls ?? [], calls)),

@@ -107,7 +107,7 @@ export interface EndedHandoff {
 }
 
 export interface UnfinishedWork {
-  readonly kind: 'calls' | 'check' | 'toolChoice';
+  readonly kind: 'calls' | 'check' | 'toolChoice' | 'openWork';
   readonly problem: string;
   /** The request to the model. */
   readonly remedy: string;

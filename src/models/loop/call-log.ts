@@ -1,5 +1,5 @@
 /** Notes how each call of a write tool or a delegate has ended, for the warnings of its step. */
-import type { ModelMessage, ToolResultPart } from 'ai';
+import type { ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
 import type { CallOutcome as RecordedOutcome } from '../../core/delegation/classify-call';
 import { formatHandedCall } from '../../core/delegation/handed-calls';
 import type { CallRecord } from '../../core/delegation/types';
@@ -19,11 +19,22 @@ export interface JudgedResult {
   readonly outcome: CallOutcome;
 }
 
+/** A call of the latest answer, with the values that its entry does not keep. */
+export interface LoggedCall {
+  readonly call: EndedCall;
+  readonly input: unknown;
+  readonly output: ToolResultPart['output'];
+  /** True if the provider has run the tool. */
+  readonly isOfProvider: boolean;
+}
+
 /** The state of a task has these calls for each handoff. */
 const CALLS_PER_HANDOFF = 25;
 
 export class CallLog {
   readonly calls: EndedCall[] = [];
+  /** The calls that {@link add} has added last. */
+  latest: LoggedCall[] = [];
   /** The facts about the calls of the open answer, by the provider's id. */
   private readonly facts = new Map<string, CallFacts>();
 
@@ -31,10 +42,15 @@ export class CallLog {
     this.facts.set(toolCallId, { ...this.facts.get(toolCallId), ...facts });
   }
 
+  /** Adds facts to one of the {@link latest} calls. */
+  amend(call: EndedCall, facts: CallFacts): void {
+    this.calls[this.calls.lastIndexOf(call)] = { ...call, ...facts };
+  }
+
   /** Notes the end of a call that has run as a step: a delegate, or a tool with `compensate`. */
   noteStep(slot: ToolSlot | undefined, record: CallRecord | undefined): void {
     if (slot === undefined || record?.result === undefined) return;
-    const { result, account, reports, noEffect, refused, warnings } = record;
+    const { result, account, reports, noEffect, refused, warnings, hasOpenWork } = record;
     // A call has an account if anything in it has failed or was replaced.
     const leavesWork = account === undefined ? undefined : account.stays.length + account.unknown.length > 0;
     const hasNoWrite = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
@@ -44,7 +60,7 @@ export class CallLog {
       ...(refused && { outcome: 'refused', isDenied: true }),
       ...('failure' in result && leavesWork && { lasting: true }),
       ...(isIdle && { isIdle }),
-      ...omitUndefined({ warnings }),
+      ...omitUndefined({ warnings, hasOpenWork }),
     });
   }
 
@@ -52,7 +68,11 @@ export class CallLog {
   noteOutcome(toolCallId: string, outcome: RecordedOutcome): void {
     if (outcome.kind === 'threw') this.note(toolCallId, { lasting: true });
     if (outcome.kind !== 'refused') return;
-    this.note(toolCallId, { outcome: 'refused', ...(outcome.by === 'person' && { isDenied: true }) });
+    this.note(toolCallId, {
+      outcome: 'refused',
+      ...(outcome.by === 'person' && { isDenied: true }),
+      ...(outcome.by === 'time' && { isExpired: true }),
+    });
   }
 
   /** Returns the facts about a call of the open answer. */
@@ -83,6 +103,7 @@ export class CallLog {
   ): void {
     const inputs = listInputs(messages);
     const answer = this.calls.length;
+    this.latest = [];
     const misspelled = this.calls.filter(({ name }) => name === undefined);
     for (const { result, name, outcome } of results) {
       const index = inputs.findIndex(({ toolCallId }) => toolCallId === result.toolCallId);
@@ -105,18 +126,21 @@ export class CallLog {
       if (onlyReads && (outcome !== 'done' || misspelled.length === 0)) continue;
       const input = hashInput(call?.input);
       if (onlyReads && !misspelled.some((one) => one.input === input)) continue;
-      this.calls.push({
+      const ended: EndedCall = {
         ...omitUndefined({ name }),
         input,
         answer,
         ...facts,
-      });
+      };
+      this.calls.push(ended);
+      const isOfProvider = call?.providerExecuted === true;
+      this.latest.push({ call: ended, input: call?.input, output: result.output, isOfProvider });
     }
     this.facts.clear();
   }
 }
 
-function listInputs(messages: readonly ModelMessage[]): { toolCallId: string; input: unknown }[] {
+function listInputs(messages: readonly ModelMessage[]): ToolCallPart[] {
   return messages.flatMap(({ content }) =>
     typeof content === 'string' ? [] : content.filter((part) => part.type === 'tool-call'),
   );

@@ -14,6 +14,7 @@ import type { EndedCall } from '../../storage/transcript/entries';
 import type { Delegates } from '../delegation/delegates';
 import type { CheckedWork } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
+import { wasCompleted } from './open-writes';
 
 export interface DoubtSource extends Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'> {
   /** The names of all tools and delegates of the agent. */
@@ -63,32 +64,12 @@ function findSilence({ transcript, mayWrite }: DoubtSource): Doubt[] {
 function findFailed(source: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
   const done = calls.filter(({ outcome }) => outcome === 'done');
   const failed = calls.filter(({ outcome }) => outcome !== 'done');
-  const open = failed.filter((call) => !wasCompleted(source, call, failed, done));
-  return open.map((call) => describeFailure(source, call));
-}
-
-/** Returns true if a completed call has done the work of `call`. */
-function wasCompleted(
-  { delegates }: DoubtSource,
-  call: EndedCall,
-  failed: readonly EndedCall[],
-  done: readonly EndedCall[],
-): boolean {
-  const { name, input, answer } = call;
-  const later = done.filter((one) => one.answer > answer);
-  // The model has misspelled the name.
-  if (name === undefined) return later.some((one) => one.input === input);
+  const isHandoff = ({ name = '' }: EndedCall): boolean => source.delegates.get(name)?.isHandoff === true;
   // A conversation is handed off only once.
-  if (delegates.get(name)?.isHandoff) return done.some((one) => delegates.get(one.name ?? '')?.isHandoff);
-  if (!isInvalid(call)) return done.some((one) => one.name === name && one.input === input);
-  // The same input can never complete, so each invalid call of the answer needs any later one.
-  const alike = failed.filter((one) => one.name === name && one.answer === answer && isInvalid(one));
-  return later.filter((one) => one.name === name).length >= alike.length;
-}
-
-/** Returns true if the schema has refused the call's input. */
-function isInvalid({ outcome, hasRun }: EndedCall): boolean {
-  return outcome === 'failed' && !hasRun;
+  const open = failed.filter((call) =>
+    isHandoff(call) ? !done.some(isHandoff) : !wasCompleted(call, failed, done),
+  );
+  return open.map((call) => describeFailure(source, call));
 }
 
 function describeFailure({ attempt, delegates }: DoubtSource, { name, outcome }: EndedCall): Doubt {

@@ -1,7 +1,6 @@
 /** The options `calls` and `check` as a part of a model agent. */
 import type { CheckedAgent } from '../checked-agent';
 import type { AgentPart, UnfinishedWork } from '../loop/agent-part';
-import type { Conversation } from '../loop/conversation-options';
 import { CALLS_TO_FINISH } from '../loop/last-call';
 import { listDelegateTools } from '../delegation/delegates';
 import { listServerTools } from '../mcp/active-servers';
@@ -9,7 +8,7 @@ import type { PartSetup } from '../part-setup';
 import type { AgentTools } from '../tools/agent-tools';
 import { CallCounter } from './call-counter';
 import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './call-rules';
-import { checkAnswer } from './check-answer';
+import { type BoundCheck, checkAnswer } from './check-answer';
 import { type DoubtSource, describeWarningsSoFar } from './find-doubts';
 import { readInheritedCalls, restoreCounts } from './inherited-calls';
 import { checkProviderRules } from './provider-rules';
@@ -17,8 +16,6 @@ import { checkProviderRules } from './provider-rules';
 export interface RulesPart extends AgentPart {
   readonly doubts: DoubtSource;
 }
-
-type Check = NonNullable<Conversation<unknown>['check']>;
 
 /** `paused`: the jobs that cannot start in this turn, so that no `min` applies to them. Throws ConfigInvalid. */
 export async function openRulesPart<Input, Output>(
@@ -54,7 +51,7 @@ export async function openRulesPart<Input, Output>(
     async checkAnswer(conversation, { reading }) {
       const missing = findMissingCalls(counter);
       if (missing !== undefined || 'problem' in reading || check === undefined) return missing;
-      const problem = await checkAnswer({ ...conversation, check }, reading.value);
+      const problem = await checkAnswer(conversation, check, reading.value);
       return problem === undefined ? undefined : describeFailedCheck(problem);
     },
   };
@@ -84,10 +81,12 @@ function resolveRules<Input, Output>(
 function bindCheck<Input, Output>(
   { agent, replaced, input }: PartSetup<Input, Output>,
   doubts: DoubtSource,
-): Check | undefined {
+): BoundCheck | undefined {
   const agents = [agent as CheckedAgent<unknown, unknown>, ...replaced];
   const check = agents.find(({ definition }) => definition.check)?.definition.check;
-  return check && ((value, work) => check(value, { ...work, ...describeWarningsSoFar(doubts), input }));
+  return (
+    check && ((value, work) => check(value, Object.assign(work, describeWarningsSoFar(doubts), { input })))
+  );
 }
 
 function findMissingCalls(counter: CallCounter): UnfinishedWork | undefined {

@@ -37,7 +37,8 @@ function perform(name: string, item: string): string {
 }
 
 const input = z.object({ item: z.string() });
-const described = { description: 'Works', input, trusted: true };
+// Otherwise a failed call fails the step. See `final-check.test.ts`.
+const described = { description: 'Works', input, trusted: true, onFailure: 'return' as const };
 const tools = {
   look: { ...described, effect: 'read' as const, run: () => 'open' },
   mail: {
@@ -150,7 +151,7 @@ test.each<[string, Scene, string[]]>([
     'a silent delegate',
     {
       moves: { lead: [use('clerk')], clerk: [use('book'), ''] },
-      agents: [lead({ agents: [modelOf('clerk', { input, maxSteps: 3 })] })],
+      agents: [lead({ agents: [{ agent: modelOf('clerk', { input, maxSteps: 3 }), onFailure: 'return' }] })],
     },
     ['clerk cutOff', 'clerk silent'],
   ],
@@ -163,7 +164,7 @@ test.each<[string, Scene, string[]]>([
   ['an invalid input', { moves: { lead: [use('mail', 5)] } }, ['lead failedCall']],
   [
     'a misspelled name after an equal input',
-    { moves: { lead: [use('book'), use('mial')] } },
+    { moves: { lead: [use('book'), use('mial'), use('mail', 'b')] } },
     ['lead failedCall'],
   ],
   [
@@ -208,7 +209,7 @@ test.each<[string, Scene, string[]]>([
     },
     ['lead missingWork'],
   ],
-  ['a misspelled name', { moves: { lead: [use('mial')] } }, ['lead failedCall']],
+  ['a misspelled name', { moves: { lead: [use('mial'), use('mail', 'b')] } }, ['lead failedCall']],
   [
     'a write beyond `max`',
     { agents: [lead({ calls: { mail: 1 } })], moves: { lead: [use('mail'), use('mail', 'b')] } },
@@ -337,7 +338,6 @@ test('a long list of warnings keeps one of each kind', async () => {
 });
 
 describe('`check`', () => {
-  /** The example of docs/guides/required-work.md. */
   function check(_answer: unknown, { warnings = [] }: CheckedWork) {
     const lasting = warnings.find(({ agent: name, kind }) => name !== 'lead' || kind !== 'failedCall');
     if (lasting) throw new CadreError('WorkRejected', lasting.message);

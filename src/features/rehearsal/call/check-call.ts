@@ -13,6 +13,7 @@ import { identifyOwn } from '../../../models/loop/conversation-id';
 import type { LoopSettings, Model } from '../../../models/loop/conversation-options';
 import { dependsOnScope } from '../../../models/mcp/mcp-scope';
 import { type PreparedSettings, listChosenModels, runPrepare } from '../../../models/prepare';
+import { RECOVERY_PLACE } from '../../../models/rules/recovery-question';
 import { modelName } from '../../../models/providers/model-object';
 import { PROVIDERS, checkModelName, requireModel } from '../../../models/providers/providers';
 import { conversationAt } from '../../../storage/transcript/entries';
@@ -64,7 +65,7 @@ export async function checkCall(
   const { place, format, system } = call.entry;
   if (format === undefined) throw new Unrehearsable('promptNotRecorded');
   if (place === undefined || step.work.kind !== 'act') throw new Unrehearsable('calledByCode');
-  if (place.includes('/summary-')) throw new Unrehearsable('summary');
+  if (place.includes('/summary-') || place.includes(`/${RECOVERY_PLACE}`)) throw new Unrehearsable('summary');
   const team = new Map(wholeTeam(agents).map((one) => [one.name, one]));
   const agent = team.get(step.work.actor);
   if (agent === undefined) throw new Unrehearsable('agentMissing');

@@ -10,7 +10,7 @@ export const NOT_REHEARSED_MESSAGES: Readonly<Record<NotRehearsedReason, string>
   agentMissing: 'The local configuration has no model agent of this name',
   calledByCode:
     "The call came from code, a framework, the leader or a compensation, not from a model agent's step",
-  summary: 'The call summarised a conversation',
+  summary: 'The call summarised a conversation, or was a recovery check',
   promptNotRecorded: 'The record does not have the whole prompt or input of the call',
   requestNotRecorded:
     'The model, tools or options of the call are neither in the record nor in the local configuration',

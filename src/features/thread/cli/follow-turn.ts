@@ -62,14 +62,23 @@ export async function followTurn(
     }
     const result = await orAborted(turn.result(), signal);
     const messages = await thread.messages({ limit: RECENT_MESSAGES });
-    const reason = readStopReason(messages.findLast(({ id }) => id === turn.id));
+    const message = messages.findLast(({ id }) => id === turn.id);
+    const reason = readStopReason(message);
+    const last = message?.unfinished && message.parts.at(-1);
     const { warnings } = await turn.describe();
-    lines.end(result, reason);
+    lines.end(result, reason, last?.type === 'text' ? last.text : undefined);
     if (warnings !== undefined) {
       writeFirstWarnings(turn.id, warnings, output);
       output.line();
     }
-    output.value({ turn: turn.id, status: 'completed', answer: result, ...toEndingFields(reason), warnings });
+    output.value({
+      turn: turn.id,
+      status: 'completed',
+      answer: result,
+      ...toEndingFields(reason),
+      unfinished: message?.unfinished,
+      warnings,
+    });
     return EXIT.done;
   } catch (error) {
     lines.endLine();

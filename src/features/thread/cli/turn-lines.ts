@@ -48,9 +48,14 @@ export class TurnLines {
   }
 
   /** Prints the answer, unless it was streamed. */
-  end(answer: unknown, reason?: StopReason): void {
-    const text = typeof answer === 'string' ? answer : JSON.stringify(answer);
+  end(answer: unknown, reason?: StopReason, unfinishedNote = ''): void {
+    const whole = typeof answer === 'string' ? answer : JSON.stringify(answer);
+    // A text ends with the note, which has not streamed.
+    const text = whole.endsWith(unfinishedNote)
+      ? whole.slice(0, whole.length - unfinishedNote.length)
+      : whole;
     if (text !== '' && this.last?.text.trim() !== text.trim()) this.text('', text);
+    if (unfinishedNote !== '') this.text('unfinished', unfinishedNote);
     if (reason !== undefined) this.note(STOP_REASONS[reason]);
     this.endLine();
     this.output.line();

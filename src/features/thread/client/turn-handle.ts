@@ -61,6 +61,7 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
   #hasBegun = false;
   /** True once the log has shown the end of the task. */
   #hasEnded = false;
+  #end: TurnOutcome | undefined;
 
   /** `runId`: the first run of the task, if the sender has started it. */
   constructor(temporal: Client, artifacts: ArtifactStore, queue: ThreadQueue, id: string, runId?: string) {
@@ -73,18 +74,18 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     this.#records = new TurnRecords(artifacts, id);
   }
 
-  /** Resolves or rejects only after the transcript has the answer. */
+  /** Resolves or rejects only after the transcript has the answer. After unfinished work, a text ends with the note about it. */
   override async result(): Promise<Answer> {
     await withNoWorkerWarning(this.#temporal, this.#hasTask ? this.id : this.#queue.workflowId, () =>
       this.#waitForEnd(),
     );
     const [own] = await Promise.allSettled([super.result()]);
-    if (own.status === 'fulfilled') return own.value;
+    if (own.status === 'fulfilled') return addNote(own.value, this.#end ?? (await this.#records.end.read()));
     if (!isTaskNotFound(own.reason)) throw own.reason;
     const outcome = await this.#readOutcome(await this.#records.start.read());
     if (outcome === undefined) throw own.reason;
     if ('failure' in outcome) throw new TaskFailedError(outcome.failure, undefined, undefined);
-    return (await load(this.#artifacts, outcome.output)) as Answer;
+    return addNote((await load(this.#artifacts, outcome.output)) as Answer, outcome);
   }
 
   /** Removes a queued turn and its message from the thread. Cancels a running turn. */
@@ -174,7 +175,8 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 
   /** A task writes its entry before it ends. So this waits only after a termination, and for turns of earlier releases. */
   async #waitForEntry(signal?: AbortSignal): Promise<void> {
-    if ((await this.#records.end.read()) !== undefined) return;
+    this.#end = await this.#records.end.read();
+    if (this.#end !== undefined) return;
     await poll(signal, async () => !(await this.#isQueued()));
     if (!this.#hasBegun && !signal?.aborted) await this.#refuseIfDropped();
   }
@@ -245,6 +247,12 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
 }
 
 reportLostServer(TurnHandle);
+
+function addNote<Answer>(answer: Answer, outcome: TurnOutcome | undefined): Answer {
+  const note = outcome && 'note' in outcome ? outcome.note : undefined;
+  if (note === undefined || typeof answer !== 'string') return answer;
+  return (answer === '' ? note : `${answer}\n\n${note}`) as Answer;
+}
 
 function readOptions([options]: readonly unknown[]): {
   readonly signal?: AbortSignal;

@@ -12,7 +12,7 @@ import type { MessagePart, ThreadMessage } from '../../../core/thread/message';
 import type { TurnDependencies } from './dependencies';
 import type { DismissedCalls } from './dismissed-calls';
 
-type Answer = Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason'>;
+type Answer = Pick<ThreadMessage, 'parts' | 'failure' | 'stopReason' | 'unfinished'>;
 
 /** Like {@link readShownParts}, for a turn whose whole output is in `groups`. */
 export function finishShownParts(groups: readonly StoredGroup[], answer: Answer): UiPart[] {

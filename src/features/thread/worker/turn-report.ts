@@ -25,6 +25,7 @@ import type { TurnRecords } from '../../../storage/thread/thread-store';
 import { joinApprovedCalls } from './approved-calls';
 import type { TurnDependencies } from './dependencies';
 import { finishShownParts, readShownParts } from './streamed-parts';
+import { chooseUnfinishedNote } from './unfinished-note';
 import type { UiPart } from '../../../core/streams/ui-part';
 import { untrusted } from '../../../util/untrusted';
 import { describeEffects } from '../client/turn-effects';
@@ -80,16 +81,18 @@ export function readSpeakers(task: TaskState, records: TurnRecords): Promise<Spe
 }
 
 export async function reportAnswer(
-  { turn, start, sent, said, task }: EndedTask,
+  ended: EndedTask,
   speakers: readonly Speaker[],
   output: Stored,
   dependencies: TurnDependencies,
 ): Promise<TurnReport> {
-  const { artifacts } = dependencies;
+  const { turn, start, sent, said, task } = ended;
+  const { artifacts, agents } = dependencies;
+  const note = chooseUnfinishedNote(ended, agents);
   const value = await load(artifacts, output);
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   const exchange: Passage[] = [];
-  let isOneText = typeof value === 'string' && task.plan?.steps.length === 1;
+  let isOneText = typeof value === 'string' && task.plan?.steps.length === 1 && note === undefined;
   let stopReason: ThreadMessage['stopReason'];
   let isUntrusted = false;
   let untrustedOrigin: string | undefined;
@@ -121,13 +124,15 @@ export async function reportAnswer(
   );
   // The text of a step that `stopWhen` has ended is already there, before its calls.
   if (stopReason === undefined) parts.push({ type: 'text', text });
+  if (note !== undefined) parts.push({ type: 'text', text: note });
+  const unfinished = note === undefined ? undefined : (true as const);
   const { undoneCalls = [] } = task.compensations ? await describeEffects(task, parts, artifacts) : {};
-  const recorded = { parts, ...omitUndefined({ stopReason }) };
+  const recorded = { parts, ...omitUndefined({ stopReason, unfinished }) };
   // Another step, or an agent that had the step before, may have shown more.
   const isAlone = task.plan?.steps.length === 1 && speakers[0]?.agent === start.task.plan?.steps[0]?.agent;
   const groups = isAlone && !task.failures?.length ? speakers[0]?.reply?.groups : undefined;
   return {
-    outcome: { output },
+    outcome: { output, ...omitUndefined({ note }) },
     answer: {
       id: turn,
       role: 'assistant',
@@ -137,6 +142,7 @@ export async function reportAnswer(
       ...omitUndefined({
         agent: exchange.at(-1)?.agent,
         stopReason,
+        unfinished,
         finishReason: speakers.at(-1)?.reply?.finishReason,
       }),
     },

@@ -1,0 +1,61 @@
+/** The texts about unfinished work: the failure of the step, and the request with which a person's retry continues it. */
+import { CUT_OFFS } from '../../core/delegation/report-line';
+import type { CutOff } from '../../core/delegation/work-report';
+import { CadreError } from '../../core/errors/failures';
+import { countOf } from '../../core/text/count-of';
+import { oneLine } from '../../core/text/one-line';
+import type { EndedCall } from '../../storage/transcript/entries';
+import { CALLS_TO_FINISH } from '../loop/last-call';
+import type { UnfinishedWork } from '../loop/agent-part';
+import { showCall, withoutEqual } from './recovery-check';
+
+/** The reasons why the work behind an answer is unfinished. At least one is present. */
+export interface Shortfall {
+  readonly open: readonly EndedCall[];
+  readonly cutOff: CutOff | undefined;
+  /** The paths of the files with conflict markers. */
+  readonly conflicts: readonly string[];
+}
+
+const ANSWER_LENGTH = 500;
+const PATHS_LENGTH = 500;
+const CALLS_IN_FAILURE = 3;
+const CALLS_IN_REQUEST = 20;
+
+export function makeIncompleteError({ open, cutOff, conflicts }: Shortfall, answer: string): CadreError {
+  const calls = withoutEqual(open.map(showCall));
+  const more = calls.length - CALLS_IN_FAILURE;
+  const sentences = [
+    ...calls
+      .slice(0, CALLS_IN_FAILURE)
+      .map(({ name, result }) => `A call of ${name} did not complete: ${result.replace(/\.$/, '')}`),
+    more > 0 && `${countOf(more, 'more call')} did not complete`,
+    cutOff && `The model ${CUT_OFFS[cutOff]} after a write`,
+    conflicts.length > 0 && `These files have conflict markers: ${listPaths(conflicts)}`,
+    answer.trim() === '' ? 'The model gave no answer' : `The answer was: ${oneLine(answer, ANSWER_LENGTH)}`,
+  ];
+  return new CadreError('WorkIncomplete', sentences.filter(Boolean).join('. '));
+}
+
+/** The request quotes no error, because the model would read that untrusted text as Cadre's. */
+export function describeUnfinished(shortfall: Shortfall, answer: string): UnfinishedWork {
+  const { open, cutOff, conflicts } = shortfall;
+  const calls = withoutEqual(open.map(showCall)).slice(0, CALLS_IN_REQUEST);
+  const problems = [
+    calls.length > 0 &&
+      `these calls did not complete: ${calls.map(({ name, input }) => `${name} ${input}`).join(', ')}`,
+    cutOff && 'you had to answer before your work was done',
+    conflicts.length > 0 && `these files have conflict markers: ${listPaths(conflicts)}`,
+  ];
+  return {
+    kind: 'openWork',
+    problem: problems.filter(Boolean).join(', and '),
+    remedy: 'Finish this work without repeating completed calls, and then answer.',
+    steps: CALLS_TO_FINISH,
+    failure: makeIncompleteError(shortfall, answer),
+  };
+}
+
+function listPaths(paths: readonly string[]): string {
+  return oneLine(paths.join(', '), PATHS_LENGTH);
+}

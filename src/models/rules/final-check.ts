@@ -1,0 +1,152 @@
+/**
+ * The *final check* of a model agent. It runs after `calls` and `check`, and decides whether the work is unfinished.
+ *
+ * 1. Work is unfinished if a write is open, if a limit has cut the agent off after a write, or if a merge has left
+ *    conflict markers.
+ * 2. Unfinished work fails the step. In a chat turn, or if a model has called the agent, the step only reports it.
+ * 3. A handoff passes open work on to the next model agent. After a handoff to code, this agent checks it.
+ */
+import { isModelAgent } from '../../activities/definition/model-agent-mark';
+import type { CallCount, CutOff } from '../../core/delegation/work-report';
+import { oneLine } from '../../core/text/one-line';
+import { turnOfTask } from '../../core/thread/turn-of-task';
+import type { EndedCall } from '../../storage/transcript/entries';
+import type { Delegates } from '../delegation/delegates';
+import { isReadOnly } from '../delegation/is-read-only';
+import type { AgentPart, AskAside, EndedHandoff, GivenAnswer, UnfinishedWork } from '../loop/agent-part';
+import { REPAIRS_MAXIMUM } from '../loop/read-answer';
+import type { Conversing } from '../loop/transcript';
+import type { PartSetup } from '../part-setup';
+import type { AgentTools } from '../tools/agent-tools';
+import { listMarkedFiles } from '../workspace/conflict-markers';
+import { type Shortfall, describeUnfinished, makeIncompleteError } from './describe-unfinished';
+import { hasHandedWork, readHandedWork, storeHandedWork } from './handed-work';
+import { WriteKinds, markOpenWrites } from './mark-open-writes';
+import { type OpenWrites, findOpenWrites } from './open-writes';
+import { hasRecovered } from './recovery-check';
+
+type Conversation = Conversing<unknown>;
+
+const OUTPUT_LENGTH = 300;
+
+export function openFinalCheck<Input, Output>(
+  { agent: { delegates }, tools }: PartSetup<Input, Output>,
+  agentTools: AgentTools,
+): AgentPart {
+  return new FinalCheck(new WriteKinds(agentTools, delegates, tools), delegates);
+}
+
+class FinalCheck implements AgentPart {
+  constructor(
+    private readonly kinds: WriteKinds,
+    private readonly delegates: Delegates,
+  ) {}
+
+  beforeRound({ transcript: { state } }: Conversation): Promise<void> {
+    state.isUnfinished = undefined;
+    if (this.kinds.hasWrites) state.checksWork = true;
+    return Promise.resolve();
+  }
+
+  afterTools(conversation: Conversation, counts: readonly CallCount[]): void {
+    const { context, tools, transcript } = conversation;
+    if (hasCurrentTerms(conversation)) markOpenWrites(tools, this.kinds, hasHandedWork(context));
+    // The next answer is new, even if an earlier release has requested this one.
+    if (counts.length > 0 && this.kinds.hasWrites) transcript.state.checksWork = true;
+  }
+
+  async checkAnswer(
+    conversation: Conversation,
+    { reading, text, ask }: GivenAnswer,
+  ): Promise<UnfinishedWork | undefined> {
+    if ('problem' in reading) return undefined;
+    const shortfall = await this.findShortfall(conversation, ask, this.findCutOff(conversation));
+    if (shortfall === undefined || reportInsteadOfFailing(conversation)) return undefined;
+    // The conversation continues only after a person's retry, which gives the model new steps.
+    conversation.transcript.state.cutOff = undefined;
+    return describeUnfinished(shortfall, text);
+  }
+
+  async beforeHandoff(conversation: Conversation): Promise<object> {
+    const { writes, conflicts } = await this.readWork(conversation);
+    return storeHandedWork(conversation.context, writes, conflicts.length > 0);
+  }
+
+  async afterHandoff(conversation: Conversation, { output, ask }: EndedHandoff): Promise<void> {
+    const { calls } = conversation.tools.log;
+    const handoff = calls.findLast((call) => call.outcome === 'done' && this.delegateOf(call)?.isHandoff);
+    const next = handoff && this.delegateOf(handoff)?.agent;
+    if (handoff === undefined || next === undefined || isModelAgent(next)) return;
+    const text = typeof output === 'string' ? output : (JSON.stringify(output) ?? '');
+    // The code agent has run after all calls of this agent, and may have made up for them.
+    const excerpt = { input: oneLine(next.description, OUTPUT_LENGTH), result: oneLine(text, OUTPUT_LENGTH) };
+    const later = isReadOnly(next) ? [] : [{ ...handoff, answer: Infinity, excerpt }];
+    const shortfall = await this.findShortfall(conversation, ask, undefined, later);
+    if (shortfall !== undefined && !reportInsteadOfFailing(conversation))
+      throw makeIncompleteError(shortfall, text);
+  }
+
+  /** Returns undefined if the work is finished. Makes the recovery check only if nothing else decides. */
+  private async findShortfall(
+    conversation: Conversation,
+    ask: AskAside,
+    cutOff: CutOff | undefined,
+    later: readonly EndedCall[] = [],
+  ): Promise<Shortfall | undefined> {
+    const { writes, conflicts } = await this.readWork(conversation, later);
+    const shortfall = { open: writes.open, cutOff, conflicts };
+    if (cutOff !== undefined || conflicts.length > 0) return shortfall;
+    if (writes.open.length === 0) return undefined;
+    return writes.mayBeReplaced && (await hasRecovered(conversation, writes, ask)) ? undefined : shortfall;
+  }
+
+  private async readWork(
+    conversation: Conversation,
+    later: readonly EndedCall[] = [],
+  ): Promise<{ readonly writes: OpenWrites; readonly conflicts: readonly string[] }> {
+    const { context, tools } = conversation;
+    const handed = await readHandedWork(context);
+    const writes = findOpenWrites([...handed.calls, ...tools.log.calls, ...later]);
+    if (!handed.hasConflicts && !this.mayHaveMerged(conversation)) return { writes, conflicts: [] };
+    tools.workspace?.takeMerges();
+    const folder = tools.workspace?.version ?? context.workspace;
+    return { writes, conflicts: folder ? await listMarkedFiles(context.artifacts, folder) : [] };
+  }
+
+  /** Returns true if delegates have worked on the workspace in parallel. Only their changes can collide. */
+  private mayHaveMerged(conversation: Conversation): boolean {
+    const { workspace, log } = conversation.tools;
+    if (workspace === undefined || !hasCurrentTerms(conversation)) return false;
+    const answers = log.calls.filter((call) => this.delegateOf(call)).map(({ answer }) => answer);
+    return new Set(answers).size < answers.length;
+  }
+
+  /** Returns the limit that has ended the agent's work after a write, unless its `check` has accepted that. */
+  private findCutOff(conversation: Conversation): CutOff | undefined {
+    const { cutOff, repairs, isCutOffAccepted } = conversation.transcript.state;
+    if (cutOff === undefined || isCutOffAccepted || !hasCurrentTerms(conversation)) return undefined;
+    // The model had ended its work by itself. Only the form of its answers was wrong.
+    if (cutOff === 'repairs' && repairs >= REPAIRS_MAXIMUM) return undefined;
+    const hasWritten = conversation.tools.log.calls.some(
+      ({ name, outcome, isIdle }) =>
+        outcome === 'done' && !isIdle && (name === undefined || this.kinds.writesOutside(name)),
+    );
+    return hasWritten ? cutOff : undefined;
+  }
+
+  private delegateOf({ name }: EndedCall): ReturnType<Delegates['get']> {
+    return name === undefined ? undefined : this.delegates.get(name);
+  }
+}
+
+/** Returns false if 0.7.0 or an earlier release has requested the latest answer. Such an answer keeps its terms. */
+function hasCurrentTerms({ transcript, tools }: Conversation): boolean {
+  return transcript.state.checksWork === true && !tools.isImporting;
+}
+
+/** Returns true, and marks the step's report, if a user or a calling model decides what happens next. */
+function reportInsteadOfFailing({ attempt, context, transcript }: Conversation): boolean {
+  if (attempt.isReadByModel !== true && turnOfTask(context.task) === undefined) return false;
+  transcript.state.isUnfinished = true;
+  return true;
+}
