@@ -472,6 +472,33 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'MCP: a session never passes to another task, thread or tenant',
+    file: 'src/models/mcp/session-lease.ts',
+    text: 'if (next.owner !== this.owner) return false;',
+    replacement: 'if (next.owner === undefined) return false;',
+    test: {
+      file: 'test/models/mcp/mcp-sessions.test.ts',
+      title: 'passes to later steps of its task, and never to another task or tenant',
+    },
+  },
+  {
+    title: 'MCP: a session has one running step at a time',
+    file: 'src/models/mcp/mcp-connections.ts',
+    text: 'isIdle(entry) && entry.lease.isOpenTo(holder)',
+    replacement: 'entry.lease.isOpenTo(holder)',
+    test: { file: 'test/models/mcp/mcp-sessions.test.ts', title: 'belongs to one running step at a time' },
+  },
+  {
+    title: 'MCP: a step that waits for an approval keeps its session',
+    file: 'src/models/mcp/session-lease.ts',
+    text: 'return this.isReservedFor(next) || isDelegateOf(next, last);',
+    replacement: 'return true;',
+    test: {
+      file: 'test/models/mcp/mcp-sessions.test.ts',
+      title: 'a step that waits for an approval keeps its session from a parallel step',
+    },
+  },
+  {
     title: 'a name does not reach the original of a masked document',
     file: 'src/models/prompts/file-parts.ts',
     text: " || digest(rest.data) !== file['textHash']",

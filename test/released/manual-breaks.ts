@@ -15,4 +15,9 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
     at: 'docs/reference/define-config.md:8:',
     changelog: '`defineConfig` and the option `embedded` are removed',
   },
+  {
+    check: 'runs',
+    at: 'docs/guides/mcp.md:74: $ cadre run locate',
+    changelog: 'An MCP session belongs to one task or thread',
+  },
 ];
