@@ -122,7 +122,7 @@ export interface AgentContext extends ScopeFields {
   /** Records a decision. Decisions of failed attempts are discarded. */
   readonly decide: (decision: Decision) => void;
   /**
-   * The agent's replica of the team's shared knowledge, as of the attempt's first read, with the attempt's
+   * The knowledge of the task's tenant, or otherwise the team's, as of the attempt's first read, with the attempt's
    * own changes. In a task with `sharesKnowledge`, it also has the task's changes that happened before: those of
    * earlier steps, of the step's callers, and of its calls that have returned.
    * The changes are applied once, when the task has ended, if the attempt succeeds and the step is not undone.

@@ -60,6 +60,7 @@ import { MemoryLedger } from '../storage/ledger/memory-ledger';
 import { requestAdmission, waitForAdmission } from '../workers/admission/admission';
 import { refuseDefaultFolder } from '../workers/admission/default-folder';
 import { testHooks } from '../workers/test-hooks';
+import { readSharedNames } from '../core/crdt/tenant-knowledge';
 
 interface WorkerStart {
   readonly storeGate: StoreGate;
@@ -168,7 +169,8 @@ export class CadreWorker {
       (account) => new ClosedAccounts(artifacts, namespace, cadre).read(account),
       (account) => accounts.isUnserved(account),
     );
-    const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents));
+    const sharedNames = readSharedNames(options.sharedKnowledge);
+    const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents), sharedNames);
     replicas.onSave = createKnowledgeWarning((message) => Runtime.instance().logger.warn(message, { cadre }));
     const streams = new PartWriters(openStreams(artifacts), (message, error) =>
       Runtime.instance().logger.warn(message, { cadre, error }),

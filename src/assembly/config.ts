@@ -26,6 +26,7 @@ import type { Hooks } from '../activities/hooks/hooks';
 import { EXTENSION_FIELDS, type TemporalExtensions, extensionsIn } from '../storage/temporal-extensions';
 import { configExtensions } from '../workers/extensions/config-extensions';
 import { CONFIG_FILES } from './config-files';
+import { readSharedNames } from '../core/crdt/tenant-knowledge';
 
 export interface LoadedConfig extends Hooks, TemporalExtensions {
   readonly cadre: string;
@@ -41,6 +42,7 @@ export interface LoadedConfig extends Hooks, TemporalExtensions {
   /** Budget per day for all agents together. */
   readonly budget?: DailyBudget;
   readonly tenantBudget?: TenantBudget;
+  readonly sharedKnowledge?: readonly string[];
   /** The configuration file. Absent if there is none. */
   readonly file?: string;
   readonly leadership?: Leadership;
@@ -132,6 +134,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     activities,
     budget,
     tenantBudget,
+    sharedKnowledge,
     leadership,
     lease,
     onQuestion,
@@ -142,7 +145,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
   const unknown = Object.keys(rest).filter((field) => !Object.hasOwn(EXTENSION_FIELDS, field));
   if (unknown.length > 0)
     throw invalid(
-      `only cadre, agents, tasks, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not ${unknown.join(', ')}`,
+      `only cadre, agents, tasks, budget, tenantBudget, sharedKnowledge, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not ${unknown.join(', ')}`,
     );
   if (!Array.isArray(agents)) throw invalid('`agents` as a list');
   if (leadership !== undefined && leadership !== 'elected' && leadership !== 'server')
@@ -186,6 +189,7 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     ...(tasksByName(tasks).size === 0 ? {} : { tasks }),
     ...omitUndefined({ workflowsPath, activities, budget, tenantBudget, leadership, lease: leaseMs, file }),
     ...omitUndefined({ onQuestion, onEnd, onTurnEnd }),
+    ...(sharedKnowledge !== undefined && { sharedKnowledge: readSharedNames(sharedKnowledge) }),
     ...configExtensions(rest, (path) => findModule(path, folder)),
   };
 }
@@ -202,6 +206,7 @@ export function workerOptions(
   | 'activities'
   | 'budget'
   | 'tenantBudget'
+  | 'sharedKnowledge'
   | 'leadership'
   | 'lease'
   | keyof Hooks
@@ -213,6 +218,7 @@ export function workerOptions(
     agents,
     ...omitUndefined({ tasks, workflowsPath, activities, budget, tenantBudget, leadership, lease }),
     ...omitUndefined({ onQuestion: config.onQuestion, onEnd: config.onEnd, onTurnEnd: config.onTurnEnd }),
+    ...omitUndefined({ sharedKnowledge: config.sharedKnowledge }),
     ...extensionsIn(config),
   };
 }

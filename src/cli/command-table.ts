@@ -215,7 +215,7 @@ const GROUPS: Readonly<Record<string, Commands>> = {
   'Shared knowledge:': {
     knowledge: {
       usage: '[options] [name]',
-      description: "show and clear the team's knowledge, or show, correct and delete a user's",
+      description: 'show and change the knowledge of the team, of a tenant or of a user',
       load: async () => (await import('./crdt/knowledge.js')).knowledgeCommand,
     },
     agents: {

@@ -54,6 +54,8 @@ export interface TestCadreOptions extends Hooks, TemporalExtensions {
   readonly budget?: DailyBudget;
   /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
   readonly tenantBudget?: TenantBudget;
+  /** Names of the collections in `knowledge` that all tenants share with the team. Default: each tenant has its own. */
+  readonly sharedKnowledge?: readonly string[];
   /** Module with your own workflows; see CadreWorkerOptions. */
   readonly workflowsPath?: string;
   /** Your own activities by name; see CadreWorkerOptions. */
@@ -116,6 +118,7 @@ export class TestCadre {
       term: 1,
       ...withOrderedBallots(extensions, environment),
       ...omitUndefined({ budget, tenantBudget, workflowsPath, activities, onQuestion, onEnd, onTurnEnd }),
+      ...omitUndefined({ sharedKnowledge: options.sharedKnowledge }),
     };
     const present: PresentTerm = { term: undefined };
     testHooks.set(ofWorker, { present, skipsTime: environment.supportsTimeSkipping });

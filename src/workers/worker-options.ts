@@ -47,6 +47,8 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   readonly budget?: DailyBudget;
   /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
   readonly tenantBudget?: TenantBudget;
+  /** Names of the collections in `knowledge` that all tenants share with the team. Default: each tenant has its own. */
+  readonly sharedKnowledge?: readonly string[];
   /**
    * Records the effects of agents and the compensated steps. All workers of a cadre must use the same ledger.
    * Default: the result of `openLedger`. Workers on several machines share it only if it is in
@@ -214,6 +216,7 @@ export function warnOfOptions(
     artifacts: true,
     budget: true,
     tenantBudget: true,
+    sharedKnowledge: true,
     ledger: true,
     localLedger: true,
     deployment: true,

@@ -91,6 +91,9 @@ const PATCHES = {
   'shows-open-breaker': '0.7.0',
   /** An election offers the next term after an idle leader. Only runs with such a leader record this patch. */
   'election-sleeps': '0.7.0',
+
+  /** A task or batch with a tenant uses the team's knowledge. Only runs with a tenant record this patch. */
+  'tenant-knowledge': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -52,12 +52,14 @@ export class Stage {
     const name = `${this.cadre}-seed${tree.seed}-${this.plays}`;
     if (killAt !== undefined) this.journal.planKill(name, killAt);
     const context = { user: name } as never;
+    // The knowledge of a tenant has the same rules as the team's.
+    const scope = { context, ...(tree.seed % 2 === 1 && { tenant: 'acme' }) };
     const budget = tree.budget === undefined ? {} : { budget: { calls: tree.budget } };
-    const task = await this.client.start('task', pack(name, 0, tree), { id: name, context, ...budget });
+    const task = await this.client.start('task', pack(name, 0, tree), { id: name, ...scope, ...budget });
     let failure = await findFailure(task);
     const wasResumed = failure?.startsWith('BudgetReached') === true;
     if (wasResumed) failure = await findFailure(await task.resume({ budget: AMPLE_BUDGET }));
-    const inspection = await this.client.start('inspect', { tree: name }, { context });
+    const inspection = await this.client.start('inspect', { tree: name }, scope);
     const saved = (await inspection.result()) as Views;
     return {
       tree,

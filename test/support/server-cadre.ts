@@ -32,6 +32,7 @@ export async function startServerCadre(
     serve,
     budget,
     tenantBudget,
+    sharedKnowledge,
     tasks,
     workflowsPath,
     onQuestion,
@@ -47,6 +48,7 @@ export async function startServerCadre(
       | 'serve'
       | 'budget'
       | 'tenantBudget'
+      | 'sharedKnowledge'
       | 'tasks'
       | 'workflowsPath'
       | 'onQuestion'
@@ -73,7 +75,7 @@ export async function startServerCadre(
     ...(budget === undefined ? {} : { budget }),
     ...(tenantBudget === undefined ? {} : { tenantBudget }),
     ...(workflowsPath === undefined ? {} : { workflowsPath }),
-    ...omitUndefined({ tasks, onQuestion, onEnd, concurrency, leadership, lease }),
+    ...omitUndefined({ tasks, onQuestion, onEnd, concurrency, leadership, lease, sharedKnowledge }),
   });
   const running = worker.run();
   return {

@@ -12,13 +12,14 @@ import type {
   Unfinished,
 } from '../../core/crdt/saving/memory';
 import type { Save } from '../../core/crdt/saving/save-state';
-import { isKnowledgeFull, userTarget } from '../../core/crdt/saving/saves';
+import { isKnowledgeFull, tenantOfTarget, userTarget } from '../../core/crdt/saving/saves';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { AnyAgent } from '../define-agent';
 import { READS_AT_ONCE } from './learned-steps';
 import {
+  type OfRow,
   REPLICA_STUCK,
   type SaveDependencies,
   type SaveOptions,
@@ -27,6 +28,7 @@ import {
   saveForUser,
   unlessOutage,
 } from './save';
+import { addEarlierNames, saveForTenant } from './save-for-tenant';
 import { groupSaves, takeBackGroup } from './take-back';
 import { type Learned, type TaskKnowledge, loadTaskKnowledge } from './task-knowledge';
 
@@ -67,7 +69,7 @@ export function rememberActivity(
   };
 }
 
-/** Saves for the team first: if a replica is full, the task fails, and then its users must get nothing. */
+/** Saves for the team and the tenant first: if one of them is full, the task fails, and then its users must get nothing. */
 export async function saveTask(
   dependencies: SaveDependencies,
   request: RememberRequest,
@@ -79,7 +81,8 @@ export async function saveTask(
   );
   // A later try could not add the unreadable steps to a message that was sent.
   if (failures.length > 0 && !isLast) return toOutcome(request, [], failures);
-  const options = { root, task, id: root, ...saving, isSent: checks > 0 };
+  if (request.keepsTeamKnowledge) await addEarlierNames(dependencies, learned.changes);
+  const options = { root, task, id: root, ...saving, isLast, isSent: checks > 0 };
   const isOpen = (target: string): boolean => saving?.done.includes(target) !== true;
   const ofAgents = await saveForTeam(dependencies, learned.agents, isOpen, options);
   if (
@@ -100,7 +103,20 @@ export async function saveTask(
   return toOutcome(request, [...ofAgents, ...ofUsers], failures);
 }
 
-/** Saves the part of each open agent. A full replica gets a second try if another part may have made room. */
+/** Saves `parts` for an agent or a tenant. Throws outages. */
+export function saveForTarget(
+  dependencies: SaveDependencies,
+  target: string,
+  parts: readonly OfRow<Learned>[],
+  options: SaveOptions,
+): Promise<SaveResult> {
+  const tenant = tenantOfTarget(target);
+  return tenant === undefined
+    ? saveForAgent(dependencies, target, parts, options)
+    : saveForTenant(dependencies, tenant, parts, options);
+}
+
+/** Saves the part of each open target. A full replica gets a second try if another part may have made room. */
 async function saveForTeam(
   dependencies: SaveDependencies,
   parts: TaskKnowledge['agents'],
@@ -110,14 +126,14 @@ async function saveForTeam(
   const { agents, replicas, agentsAtOnce = READS_AT_ONCE } = dependencies;
   const { retries = 0 } = options;
   const save = (name: string, allowed: number): Promise<SaveResult> =>
-    saveForAgent(dependencies, name, [parts.get(name) as Learned], { ...options, retries: allowed });
+    saveForTarget(dependencies, name, [parts.get(name) as Learned], { ...options, retries: allowed });
   const results = await mapConcurrently([...parts.keys()].filter(isOpen), agentsAtOnce, (name) =>
     save(name, retries),
   );
   if (results.some(({ waits }) => waits)) return results;
   return mapConcurrently(results, agentsAtOnce, async (result) => {
     const { target: name, failure } = result;
-    const isFull = failure !== undefined && isKnowledgeFull(failure);
+    const isFull = failure !== undefined && isKnowledgeFull(failure) && tenantOfTarget(name) === undefined;
     if (!isFull || ![...parts].some(([other, part]) => other !== name && mayMakeRoom(part))) return result;
     await replicas.catchUp(memberFor({ name, replicas: agents.get(name)?.replicas ?? 1 }, options.id));
     return save(name, retries + 1);

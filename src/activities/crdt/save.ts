@@ -50,12 +50,14 @@ export interface SaveOptions {
   readonly retries?: number | undefined;
   /** True if an earlier call has sent the messages, and ended with `waits`. */
   readonly isSent?: boolean;
+  /** True if no person will be asked. */
+  readonly isLast?: boolean | undefined;
   /** See `UserWrite`. */
   readonly includedIn?: string | undefined;
 }
 
 /** `row`: present if several rows share the save. */
-type OfRow<Part> = Part & { readonly row?: number };
+export type OfRow<Part> = Part & { readonly row?: number };
 
 export interface SaveResult {
   readonly target: string;
@@ -97,7 +99,7 @@ export async function saveForAgent(
   return { target: name, saves };
 }
 
-function withCoauthors(save: Save, parts: readonly OfRow<Learned>[]): Save {
+export function withCoauthors(save: Save, parts: readonly OfRow<Learned>[]): Save {
   const { coauthors = [] } = parts.find(({ row }) => row === save.row) ?? {};
   return coauthors.length === 0 ? save : { ...save, coauthors };
 }
@@ -228,7 +230,7 @@ export function unlessOutage(error: unknown): FailureInfo {
 }
 
 /** Returns all reversals of a save, each with the rows that made its change. */
-function attribute(
+export function attribute(
   ofKeys: readonly KeyReversal[],
   authors: readonly OfRow<Pick<Learned, 'operations'>>[],
 ): Receipt['reversals'] {
@@ -247,7 +249,7 @@ function attribute(
 }
 
 /** Returns one save for each row that has something to take back, or one for the task. */
-function listSaves(target: string, receipt: string, { reversals }: Receipt): Save[] {
+export function listSaves(target: string, receipt: string, { reversals }: Receipt): Save[] {
   const rows = new Set(reversals.flatMap((one): (number | undefined)[] => [...(one.rows ?? [undefined])]));
   return [...rows].map((row) => ({ target, receipt, ...omitUndefined({ row }) }));
 }

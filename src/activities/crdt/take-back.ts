@@ -11,8 +11,10 @@ import {
 import { CadreError, type FailureInfo } from '../../core/errors/failures';
 import { jsonBytes } from '../../core/values/json';
 import type { Save } from '../../core/crdt/saving/save-state';
-import { userOfTarget } from '../../core/crdt/saving/saves';
+import { tenantOfTarget, userOfTarget } from '../../core/crdt/saving/saves';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import type { DeltaStore } from '../../storage/knowledge/delta-store';
+import { TenantStore } from '../../storage/knowledge/tenant-store';
 import { readReceipt, writeReceipt } from '../../storage/knowledge/receipts';
 import { type SavedReversal, UndoneWrites } from '../../storage/knowledge/undone-writes';
 import { UserStore } from '../../storage/knowledge/user-store';
@@ -33,17 +35,22 @@ export interface TakeBackOptions {
 /** A failure, `waits` if a replica has not processed a message yet, or undefined if the saves are taken back. */
 export type TakeBackResult = FailureInfo | 'waits' | undefined;
 
-/** Groups saves by the knowledge that they changed: first the team's, and then that of each user. */
+/** Groups saves by the knowledge that they changed: first the team's, and then that of each user and tenant. */
 export function groupSaves(saves: readonly Save[]): Save[][] {
   const groups = new Map<string, Save[]>();
   for (const save of saves) {
-    const key = userOfTarget(save.target) ?? '';
+    const key = findOwner(save.target) ?? '';
     groups
       .set(key, groups.get(key) ?? [])
       .get(key)
       ?.push(save);
   }
   return [...groups].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => group);
+}
+
+/** Returns the key of a user, the target of a tenant, or undefined for the team. */
+function findOwner(target: string): string | undefined {
+  return tenantOfTarget(target) === undefined ? userOfTarget(target) : target;
 }
 
 /** Takes back one of the groups of {@link groupSaves}. Throws outages. */
@@ -56,7 +63,7 @@ export async function takeBackGroup(
   const id = `undo-${digest(names.join('\n'), 32)}`;
   const { target, receipt } = group.reduce((first, one) => (one.receipt < first.receipt ? one : first));
   const { artifacts, replicas } = dependencies;
-  const undone = new UndoneWrites(artifacts, replicas.team, userOfTarget(target));
+  const undone = new UndoneWrites(artifacts, replicas.team, findOwner(target));
   const isLast = options.isLast === true;
   const tolerate = <Value>(work: Promise<Value>, fallback: Value): Promise<Value> =>
     isLast ? work.catch((error: unknown) => (unlessOutage(error), fallback)) : work;
@@ -101,10 +108,10 @@ async function sendReversals(
   reversals: readonly SavedReversal[],
   { target, receipt, group, id, task, isSent }: SendOptions,
 ): Promise<TakeBackResult> {
-  const user = userOfTarget(target);
+  const store = openStore(dependencies, target);
   const marker = `${receipt}/${id}`;
-  if (user !== undefined)
-    return takeBackForUser(dependencies.artifacts, user, reversals, marker).catch(unlessOutage);
+  if (store !== undefined)
+    return takeBackInStore(dependencies.artifacts, store, reversals, marker).catch(unlessOutage);
   const member = memberFor({ name: target, replicas: dependencies.agents.get(target)?.replicas ?? 1 }, group);
   for (const [index, part] of split(inOrder(reversals)).entries()) {
     const message = { id: `${id}#${index}`, task, decisions: [], operations: [], reversals: part };
@@ -120,15 +127,22 @@ async function sendReversals(
   return undefined;
 }
 
-/** The user's records recognise only their latest writes, so `marker` notes for later calls that this one has ended. */
-async function takeBackForUser(
+/** Returns undefined if the target is an agent. */
+function openStore({ artifacts, replicas }: SaveDependencies, target: string): DeltaStore | undefined {
+  const [user, tenant] = [userOfTarget(target), tenantOfTarget(target)];
+  if (user !== undefined) return new UserStore(artifacts, user);
+  return tenant === undefined ? undefined : new TenantStore(artifacts, replicas.team, tenant);
+}
+
+/** A store recognises only its latest writes, so `marker` notes for later calls that this one has ended. */
+async function takeBackInStore(
   artifacts: ArtifactStore,
-  user: string,
+  store: DeltaStore,
   reversals: readonly SavedReversal[],
   marker: string,
 ): Promise<undefined> {
   if ((await readReceipt(artifacts, marker)) !== undefined) return;
-  await new UserStore(artifacts, user).takeBack(marker, (deletedAt) =>
+  await store.takeBack(marker, (deletedAt) =>
     inOrder(reversals.filter((one) => one.deletedAt === deletedAt)).map(withAllCopies),
   );
   await writeReceipt(artifacts, marker, { reversals: [] });

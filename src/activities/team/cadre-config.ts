@@ -21,6 +21,8 @@ export interface CadreConfig extends TemporalExtensions {
   budget?: DailyBudget;
   /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
   tenantBudget?: TenantBudget;
+  /** Names of the collections in `knowledge` that all tenants share with the team. Default: each tenant has its own. */
+  sharedKnowledge?: readonly string[];
   /**
    * Leader of the team, which plans, reassigns steps, decides votes and makes results:
    * - `elected`: one worker, which the workers elect.

@@ -16,6 +16,7 @@ const TEAM_FIELDS = {
   tasks: true,
   budget: true,
   tenantBudget: true,
+  sharedKnowledge: true,
   leadership: true,
   lease: true,
   onQuestion: true,

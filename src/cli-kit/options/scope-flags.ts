@@ -17,7 +17,7 @@ export const CONTEXT_OPTION = [
 ] as const;
 export const TENANT_OPTION = [
   '--tenant <name>',
-  'customer that the work is for: sets fairness, groups costs, selects tenantBudget',
+  'customer that the work is for: selects its knowledge, fairness, costs and tenantBudget',
 ] as const;
 
 /** Throws InputInvalid or InputTooLarge. */

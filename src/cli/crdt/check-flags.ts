@@ -2,22 +2,29 @@
 import { CadreError, inputInvalid } from '../../core/errors/failures';
 import type { ClearFlags } from './clear-collection';
 import type { UserFlags } from './user-knowledge';
+import type { MigrateFlags } from './migrate-knowledge';
 
-type Flag = keyof UserFlags | keyof ClearFlags | 'agent' | 'check' | 'watch';
+type Flag = keyof UserFlags | keyof ClearFlags | keyof MigrateFlags | 'agent' | 'check' | 'watch';
 
 const NEEDS: readonly (readonly [flag: Flag, ...anyOf: Flag[]])[] = [
-  ['tenant', 'per'],
   ['remember', 'per'],
   ['forget', 'per'],
-  ['delete', 'per'],
+  ['delete', 'per', 'tenant'],
   ['in', 'forget'],
-  ['yes', 'delete', 'clear'],
+  ['yes', 'delete', 'clear', 'migrate'],
+  ['migrate', 'to', 'keep'],
+  ['to', 'migrate'],
+  ['keep', 'migrate'],
+  ['force', 'to'],
   ['type', 'clear'],
 ];
 const EXCLUDES: readonly (readonly [Flag, readonly Flag[]])[] = [
   ['per', ['agent', 'check', 'watch']],
   ['clear', ['per', 'agent', 'check', 'watch']],
-  ['delete', ['remember', 'forget', 'all']],
+  ['tenant', ['agent', 'check', 'watch']],
+  ['migrate', ['per', 'tenant', 'clear', 'agent', 'check', 'watch', 'all']],
+  ['keep', ['to']],
+  ['delete', ['remember', 'forget', 'all', 'clear']],
   ['remember', ['in', 'all']],
   ['forget', ['all']],
 ];
@@ -36,7 +43,7 @@ export function checkFlags(
     if (has(flag) && other !== undefined)
       throw new CadreError('InputInvalid', `--${flag} cannot be combined with --${other}`);
   }
-  for (const flag of ['per', 'clear'] as const)
+  for (const flag of ['per', 'clear', 'tenant', 'migrate'] as const)
     if (has(flag) && name !== undefined)
       throw inputInvalid(`--${flag}`, 'given without the name of an agent', name);
   for (const text of flags.remember ?? [])

@@ -29,11 +29,13 @@ import { type ClearFlags, runClear } from './clear-collection';
 import { checkFlags } from './check-flags';
 import { crdtRows } from './crdt-rows';
 import { type UserFlags, runForUser, withUserOptions } from './user-knowledge';
+import { type MigrateFlags, runMigrate, withMigrateOptions } from './migrate-knowledge';
+import { runForTenant } from './tenant-knowledge';
 
 /** Interval in ms between checks for a first replica. */
 const BEGIN_INTERVAL = 500;
 
-interface KnowledgeFlags extends UserFlags, ClearFlags {
+interface KnowledgeFlags extends UserFlags, ClearFlags, MigrateFlags {
   readonly agent?: string;
   readonly check?: boolean;
   readonly watch?: boolean;
@@ -47,14 +49,18 @@ export function knowledgeCommand(program: Command, execute: Execute): void {
     .option('--all', 'show all entries of sets, maps, logs and counters, not only the newest')
     .option('--check', 'check whether all replicas agree (exits with 1 if not), and show what each one lacks')
     .option('--watch', 'keep running and print a line for each change, until Ctrl-C')
-    .option('--clear <name>', "empty the team's set, map, log, counter or register with this name")
+    .option(
+      '--clear <name>',
+      "empty the team's or the tenant's set, map, log, counter or register with this name",
+    )
     .option(
       '--type <kind>',
       'kind of the collection for --clear, such as appendLog, if several have the name',
     )
     .helpCommand(false);
-  withCommonOptions(withUserOptions(knowledge)).action((name: string | undefined, flags: KnowledgeFlags) =>
-    execute(flags, (output) => dispatch(name, flags, output)),
+  withCommonOptions(withMigrateOptions(withUserOptions(knowledge))).action(
+    (name: string | undefined, flags: KnowledgeFlags) =>
+      execute(flags, (output) => dispatch(name, flags, output)),
   );
   const watching = knowledge
     .command('watch')
@@ -70,7 +76,9 @@ export function knowledgeCommand(program: Command, execute: Execute): void {
 async function dispatch(name: string | undefined, flags: KnowledgeFlags, output: Output): Promise<number> {
   checkFlags(name, flags);
   if (flags.clear !== undefined) return runClear(flags.clear, flags, output);
+  if (flags.migrate !== undefined) return runMigrate(flags.migrate, flags, output);
   if (flags.per !== undefined) return runForUser(flags.per, flags, output);
+  if (flags.tenant !== undefined) return runForTenant(flags.tenant, flags, output);
   if (name !== undefined && flags.agent !== undefined) {
     throw inputInvalid('--agent', 'left out if the name is given', flags.agent);
   }

@@ -41,12 +41,12 @@ export function withUserOptions(command: Command): Command {
   const collect = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];
   return command
     .option('--per <field=id>', 'show the knowledge of the user with this id in the context, as in user=ada')
-    .option('--tenant <name>', 'tenant of the user (default: none)')
+    .option('--tenant <name>', 'show the knowledge of this tenant; with --per, the tenant of the user')
     .option('--remember <text>', 'add a fact about the user; can be repeated', collect)
     .option('--forget <text>', 'remove a fact about the user; can be repeated', collect)
     .option('--in <name>', 'make --forget remove a value of this set, or a key of this map')
-    .option('--delete', 'delete all knowledge of the user')
-    .option('--yes', 'confirm --delete or --clear (default: only list what would be removed)');
+    .option('--delete', 'delete all knowledge of the user, or of the tenant')
+    .option('--yes', 'confirm --delete, --clear or --migrate (default: only a preview)');
 }
 
 export async function runForUser(per: string, flags: UserFlags, output: Output): Promise<number> {

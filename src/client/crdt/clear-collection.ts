@@ -34,7 +34,7 @@ export async function clearCollection(
   name: string,
   options: ClearOptions,
 ): Promise<CollectionSize | undefined> {
-  checkArguments(name, options);
+  checkClearArguments(name, options);
   const copies = await readReplicas(replicas);
   const merged = noKnowledge('all');
   for (const knowledge of copies.values()) join(merged, knowledge);
@@ -45,7 +45,7 @@ export async function clearCollection(
 }
 
 /** Rejects unknown options, because a misspelled `dryRun` would remove data. */
-function checkArguments(name: unknown, options: unknown): void {
+export function checkClearArguments(name: unknown, options: unknown): void {
   if (typeof name !== 'string') throw inputInvalid('the name of the collection', 'a text', name);
   if (!isRecord(options) || Object.keys(options).some((key) => key !== 'type' && key !== 'dryRun'))
     throw inputInvalid('the options of `knowledge.clear`', '{ type, dryRun }', options);
@@ -76,7 +76,7 @@ async function readReplicas(replicas: Replicas): Promise<Map<Member, Knowledge>>
   return copies;
 }
 
-function findPlace(knowledge: Knowledge, name: string, type: CrdtName | undefined): Place | undefined {
+export function findPlace(knowledge: Knowledge, name: string, type: CrdtName | undefined): Place | undefined {
   const named = knownPlaces(knowledge).filter((place) => place.name === name);
   if (type !== undefined) return named.find((place) => place.type === type);
   if (named.length <= 1) return named[0];

@@ -37,8 +37,13 @@ import {
   type Replicas,
   type TeamKnowledge,
 } from '../../core/crdt/replicas/replicas';
-import type { Knowledge } from '../../core/crdt/knowledge';
-import { type ContextJson, type KnowledgeJson, encodeContext } from '../../core/crdt/knowledge-json';
+import { type Knowledge, noKnowledge } from '../../core/crdt/knowledge';
+import {
+  type ContextJson,
+  type KnowledgeJson,
+  decodeKnowledge,
+  encodeContext,
+} from '../../core/crdt/knowledge-json';
 import { CadreError } from '../../core/errors/failures';
 import {
   AGENT_WORKFLOW,
@@ -64,6 +69,8 @@ import { pollFor } from '../../util/waiting';
 import { ListedTeam } from './listed-team';
 import { agentQuery } from '../../workflows/messages';
 import { queryAwake } from '../deployment/query-awake';
+import { selectEarlierNames } from '../../core/crdt/tenant-knowledge';
+import { readTeamRecordTime } from '../team-record/team-record';
 
 /**
  * Time in ms for which a read waits for a replica to process its messages, and the interval between two
@@ -95,11 +102,12 @@ export class TemporalReplicas implements Replicas {
   private readonly followed = new Map<Member, FollowedReplica>();
   private readonly views = new FreshReads((member) => this.unlessMissing(this.follow(member).read()));
 
-  /** `seeds`: the replicas that the team may have. */
+  /** `seeds`: the replicas that the team may have. `sharedNames`: the names that all tenants share. */
   constructor(
     private readonly client: Client,
     private readonly cadre: string,
     private readonly seeds: readonly Member[] = [],
+    readonly sharedNames: readonly string[] = [],
   ) {
     this.signals = new PacedSignals(client);
     this.listedTeam = new ListedTeam(seeds, () => this.listMembers());
@@ -236,6 +244,19 @@ export class TemporalReplicas implements Replicas {
     const team = [...running.map((one) => one.member), ...senders, ...(state ? membersIn(state) : [])];
     const merged = await this.withOthers(found?.state ?? newAgent(this.cadre, member, member), team);
     return { ...copyJson(knowledgePart(merged)), isRunning: found !== undefined };
+  }
+
+  /** Returns the knowledge of all replicas. Starts and changes none. */
+  async readAll(): Promise<Knowledge> {
+    const [member] = await this.members();
+    if (member === undefined) return noKnowledge('all');
+    return decodeKnowledge((await this.readMerged(member)).delta, 'the knowledge');
+  }
+
+  /** The first worker that separates tenants creates the team's record, so older entries are from before that. */
+  async findEarlierNames(): Promise<string[]> {
+    const upgradedAt = await readTeamRecordTime(this.client, this.cadre);
+    return upgradedAt === undefined ? [] : selectEarlierNames(await this.readAll(), upgradedAt);
   }
 
   async report(member: Member): Promise<AgentReport | undefined> {

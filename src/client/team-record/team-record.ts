@@ -9,7 +9,7 @@ import type { Client } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import type { temporal } from '@temporalio/proto';
 import { CadreError } from '../../core/errors/failures';
-import { msToTs } from '../../core/time/sdk-time';
+import { msToTs, tsToMs } from '../../core/time/sdk-time';
 import { isRecord } from '../../core/values/json';
 import { pause } from '../../util/waiting';
 import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
@@ -28,6 +28,7 @@ interface Described {
   /** Absent if the team has no record. */
   readonly record?: TeamRecord;
   readonly conflictToken?: Uint8Array;
+  readonly createdAt?: number;
 }
 
 /** Maximum number of writes for one change, and the pause between them in ms. */
@@ -42,6 +43,15 @@ export function teamRecordId(cadre: string): string {
 /** Returns undefined if the team has no record. Throws ConfigInvalid if it is damaged. */
 export async function readTeamRecord(client: Client, cadre: string): Promise<TeamRecord | undefined> {
   return (await describe(client, cadre))?.record;
+}
+
+/**
+ * Returns the time at which the record was created, in ms since 1970. Returns Infinity if the team has no record yet,
+ * and undefined if the server has no schedules.
+ */
+export async function readTeamRecordTime(client: Client, cadre: string): Promise<number | undefined> {
+  const described = await describe(client, cadre);
+  return described && (described.createdAt ?? Infinity);
 }
 
 /**
@@ -93,8 +103,8 @@ export function formatTeamRecord({ store, encrypted, generation }: TeamRecord): 
 async function describe(client: Client, cadre: string): Promise<Described | undefined> {
   const request = { namespace: client.options.namespace, scheduleId: teamRecordId(cadre) };
   try {
-    const { schedule, conflictToken } = await client.workflowService.describeSchedule(request);
-    return { record: fromSchedule(cadre, schedule), conflictToken };
+    const { schedule, conflictToken, info } = await client.workflowService.describeSchedule(request);
+    return { record: fromSchedule(cadre, schedule), conflictToken, createdAt: tsToMs(info?.createTime) };
   } catch (error) {
     if (hasStatus(error, GRPC_STATUS.notFound)) return {};
     if (hasStatus(error, GRPC_STATUS.unimplemented)) return undefined;

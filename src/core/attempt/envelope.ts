@@ -25,6 +25,8 @@ export interface Envelope extends TaskScope {
   readonly version: 1;
   /** The task's budget. Absent if there are no limits. */
   readonly budget?: Spending;
+  /** @internal Present if the work uses the knowledge of its tenant. Absent without a tenant, and up to 0.7.0. */
+  readonly hasTenantKnowledge?: true;
   /** @internal Present for the undo of failed work, after which the task continues. */
   readonly early?: true;
 }

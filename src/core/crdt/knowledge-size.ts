@@ -10,7 +10,7 @@ import type { CrdtName } from './types';
 const WARNING_SHARE = 0.7;
 const LARGEST_LISTED = 3;
 
-/** The size of a team's knowledge, in bytes of JSON. */
+/** The size of a team's or a tenant's knowledge, in bytes of JSON. */
 export interface KnowledgeSize {
   readonly bytes: number;
   /** A save that would exceed this size fails with KnowledgeFull. */
@@ -29,13 +29,13 @@ export interface CollectionSize {
   readonly bytes: number;
 }
 
-export function measureKnowledge(knowledge: Knowledge): KnowledgeSize {
+export function measureKnowledge(knowledge: Knowledge, maxBytes = REPLICA_MAXIMUM_BYTES): KnowledgeSize {
   const bytes = knowledgeBytes(knowledge);
   const collections = knownPlaces(knowledge).map((place) => measureCollection(knowledge, place));
   return {
     bytes,
-    maxBytes: REPLICA_MAXIMUM_BYTES,
-    isNearlyFull: isNearlyFull(bytes),
+    maxBytes,
+    isNearlyFull: isNearlyFull(bytes, maxBytes),
     largest: collections.sort((a, b) => b.bytes - a.bytes).slice(0, LARGEST_LISTED),
   };
 }
@@ -45,6 +45,6 @@ export function measureCollection(knowledge: Knowledge, { type, name }: Place): 
   return { type, name, entries: entries.size, bytes: collectionBytes(name, entries) };
 }
 
-export function isNearlyFull(bytes: number): boolean {
-  return bytes >= WARNING_SHARE * REPLICA_MAXIMUM_BYTES;
+export function isNearlyFull(bytes: number, maxBytes = REPLICA_MAXIMUM_BYTES): boolean {
+  return bytes >= WARNING_SHARE * maxBytes;
 }

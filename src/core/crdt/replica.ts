@@ -10,6 +10,7 @@ import {
   type VersionVector,
   exceeds,
   nextCounter,
+  unionOf,
   versionVector,
 } from './causal-context';
 import { findConflict } from './conflict';
@@ -90,6 +91,26 @@ export class ReplicaState {
     const knowledge = noKnowledge('all');
     join(knowledge, this.knowledge);
     return new ReplicaState(id, this.time, knowledge);
+  }
+
+  /**
+   * Returns a view in which the collections with these `names` are those of `other`. It shares its entries with both
+   * replicas, so copy it before a change.
+   * @internal
+   */
+  overlay(other: ReplicaState, names: readonly string[]): ReplicaState {
+    const knowledge = { ...noKnowledge('all'), context: unionOf(this.context, other.context) };
+    for (const [{ crdts }, isNamed] of [
+      [this.knowledge, false],
+      [other.knowledge, true],
+    ] as const) {
+      for (const [type, named] of crdts) {
+        const taken = [...named].filter(([name]) => names.includes(name) === isNamed);
+        if (taken.length > 0)
+          knowledge.crdts.set(type, new Map([...(knowledge.crdts.get(type) ?? []), ...taken]));
+      }
+    }
+    return new ReplicaState(this.id, later(this.time, other.time), knowledge);
   }
 
   /** The number of this replica's last write, or 0. */

@@ -70,6 +70,7 @@ function needsPersonField(
   details: unknown,
 ): Pick<FailureInfo, 'needsPerson'> {
   if (type === ('RecordsMissing' satisfies FailureType)) return { needsPerson: true };
+  if (type === ('KnowledgeNotMigrated' satisfies FailureType)) return { needsPerson: true };
   const isOfStore = DAMAGED.includes(type) || Object.hasOwn(STORES, String(type));
   return isOfStore && valueAt(details, ['needsPerson']) === true ? { needsPerson: true } : {};
 }

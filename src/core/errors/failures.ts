@@ -296,7 +296,11 @@ export const FAILURES = {
   },
   KnowledgeFull: {
     retryable: false,
-    fix: 'Empty a collection of the team with `cadre knowledge --clear NAME`, or remove facts of a user with `cadre knowledge --per FIELD=ID --forget TEXT`. Store large values as artifacts.',
+    fix: 'Empty a collection of the team with `cadre knowledge --clear NAME`, with `--tenant` for that of a tenant. Or remove facts of a user with `cadre knowledge --per FIELD=ID --forget TEXT`. Store large values as artifacts.',
+  },
+  KnowledgeNotMigrated: {
+    retryable: false,
+    fix: 'Copy the entries with `cadre knowledge --migrate NAME --to TENANT`, or leave them with the team with `--migrate NAME --keep`.',
   },
   BoardFull: {
     retryable: false,

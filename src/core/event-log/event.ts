@@ -59,6 +59,8 @@ export type TaskEvent =
       readonly untrusted?: string;
       /** @internal */
       readonly gatedAgents?: readonly string[];
+      /** @internal */
+      readonly keepsTeamKnowledge?: true;
     }
   /** The batch of a `map` has ended or was undone. The end of the step or of its compensation follows. */
   | ({ readonly type: 'rowsCounted'; readonly step: string } & RowCounts)

@@ -75,13 +75,14 @@ const CHANGES: Changes<TaskEventType> = {
       mapped,
       untrusted,
       gatedAgents,
+      keepsTeamKnowledge,
     },
   ) => ({
     ...INITIAL_TASK_STATE,
     root,
     goal,
     ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant, mapped, untrusted }),
-    ...omitUndefined({ gatedAgents }),
+    ...omitUndefined({ gatedAgents, keepsTeamKnowledge }),
   }),
   taskResumed: (_before, { origin, snapshot }) => {
     if (origin.kind === 'terminated') return afterTerminate(snapshot);

@@ -174,6 +174,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly untrusted?: string;
   /** @internal Present for a job whose starter may call these agents only with an approval. */
   readonly gatedAgents?: readonly string[];
+  /** @internal Present if the task has a tenant, and began before each tenant had its own knowledge. */
+  readonly keepsTeamKnowledge?: true;
   /** Present in a fork that asks a person before a call that may repeat a completed one of its original. */
   readonly guardsRepeats?: true;
   /** @internal In a fork, the model agents that start their conversations again. */

@@ -13,7 +13,7 @@ export interface TaskContext {}
 export interface TaskScope {
   /** JSON object of up to 2 KiB for all agents, tools and child tasks. Cadre never adds it to a prompt. */
   readonly context?: TaskContext;
-  /** The customer that the task runs for. Sets the fairness key, groups costs and selects `tenantBudget`. */
+  /** The customer that the task runs for. Selects the knowledge and `tenantBudget`, sets the fairness key and groups costs. */
   readonly tenant?: string;
 }
 

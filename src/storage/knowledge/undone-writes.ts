@@ -44,7 +44,7 @@ export class UndoneWrites {
   private readonly folder: string;
   private readonly receipts = new Map<string, Promise<Receipt | undefined>>();
 
-  /** `user`: the key of a user, or undefined for the team's knowledge. */
+  /** `user`: the key of a user, the target of a tenant, or undefined for the team's knowledge. */
   constructor(
     private readonly artifacts: ArtifactStore,
     team: Team,

@@ -1,6 +1,7 @@
 /** Names the knowledge of one user. Stored names depend on this file. */
 import { inputInvalid } from '../../core/errors/failures';
 import { digest } from '../../util/digest';
+import { boundaryOf } from '../../core/task/tenant-boundary';
 
 /** Everything that tells two users apart. `field`: the field of a task's context that has the user's `id`. */
 export interface UserName {
@@ -22,5 +23,5 @@ export function userKey({ namespace, cadre, tenant, field, id }: UserName, what:
   if (!isContextField(field)) throw inputInvalid('the field', FIELD_EXPECTED, field);
   const isId = typeof id === 'string' ? id.trim() !== '' : Number.isSafeInteger(id);
   if (!isId) throw inputInvalid(what, 'a non-empty text or a whole number that identifies the user', id);
-  return digest(JSON.stringify([namespace, cadre, tenant ?? null, field, String(id)]), 32);
+  return digest(JSON.stringify([namespace, cadre, boundaryOf({ tenant }) || null, field, String(id)]), 32);
 }

@@ -1,76 +1,19 @@
 /**
- * The knowledge of one user in the artifact store: numbered deltas, in generations that begin with a snapshot.
- *
- * | record in `knowledge/KEY/` | holds |
- * |---|---|
- * | `generations/G` | nothing; generation G is complete and current, unless G + 1 exists |
- * | `data/G/0` | the snapshot with which G begins; generation 0 has none |
- * | `data/G/N` | delta number N |
- *
- * Snapshots and deltas are JSON. `KEY` is the hash that `user-key.ts` computes.
- *
- * 1. The first write of a number wins. The other writer reads that delta, and tries the next number.
- * 2. The eighth delta, a removal or a deletion closes its generation. Any writer then begins the next one, and removes
- *    the old data. So a removed value leaves the store.
- * 3. A slow writer may write into a generation that was removed. So each write is followed by a read, and counts
- *    only if the current knowledge has its id.
+ * The knowledge of one user, in the folder `knowledge/KEY`. `user-key.ts` computes the key, and `delta-store.ts` has the
+ * format. A removal closes its generation, so a removed value leaves the store.
  */
-import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from '../../core/crdt/knowledge-json';
-import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
-import { type KeyReversal, type Reversal, applyReversals, trackKeys } from '../../core/crdt/reversal';
+import { encodeKnowledge } from '../../core/crdt/knowledge-json';
+import type { ReplicaState } from '../../core/crdt/replica';
+import { type KeyReversal, trackKeys } from '../../core/crdt/reversal';
 import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
-import { type FailureType, CadreError, isCadreError } from '../../core/errors/failures';
+import { CadreError } from '../../core/errors/failures';
 import { jsonBytes } from '../../core/values/json';
-import { omitUndefined } from '../../core/values/omit-undefined';
 import type { UserVersion } from '../../core/task/step-changes';
-import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
-import { findLastRecord } from '../records/find-last-record';
-import { canDelete } from '../owner-folder';
-import { fromRecord, toRecord } from '../records/record-list';
+import { DeltaStore, hashId, versionOf } from './delta-store';
 
 export const USER_MAXIMUM_BYTES = 256 * 1024;
 const DELTAS_PER_GENERATION = 8;
-/** Number of the latest writes that are recognised if they are repeated. */
-const IDS_KEPT = 256;
-/** The deltas are in one order, so all writes can use one replica id. */
-const REPLICA = 'user';
-
-const UNREADABLE: readonly FailureType[] = [
-  'ArtifactMissing',
-  'DecryptionFailed',
-  'EncryptionKeyMissing',
-  'InputInvalid',
-];
-
-interface Snapshot {
-  readonly replica: ReplicaJson;
-  readonly ids: readonly string[];
-  readonly deletedAt?: number;
-}
-
-interface Delta {
-  readonly id: string;
-  readonly knowledge?: KnowledgeJson;
-  /** Present if the delta deletes everything. In ms since 1970. */
-  readonly deletedAt?: number;
-  readonly closes?: true;
-}
-
-/** Undefined if the write changes nothing. */
-type Change = Omit<Delta, 'id'> | undefined;
-
-/** The end of a write into a generation. It is `late` if the next generation has begun, and `failedLate` if it also threw. */
-type WriteEnd = 'inTime' | 'late' | 'failedLate';
-
-interface Head {
-  readonly generation: number;
-  readonly replica: ReplicaState;
-  ids: readonly string[];
-  deletedAt: number | undefined;
-  deltas: number;
-  isClosed: boolean;
-}
 
 export interface UserWrite {
   /** The same for each try of this write. */
@@ -85,20 +28,13 @@ export interface UserWrite {
   readonly onTry?: (version: UserVersion, reversals: KeyReversal[]) => Promise<void>;
 }
 
-export class UserStore {
-  private readonly folder: string;
-
-  constructor(
-    private readonly artifacts: ArtifactStore,
-    key: string,
-  ) {
-    this.folder = `knowledge/${key}`;
-  }
-
-  /** Throws ArtifactsUnavailable. */
-  async read(): Promise<{ readonly replica: ReplicaState; readonly version: UserVersion }> {
-    const head = await this.readHead(0);
-    return { replica: head.replica, version: versionOf(head) };
+export class UserStore extends DeltaStore {
+  constructor(artifacts: ArtifactStore, key: string) {
+    super(artifacts, {
+      folder: `knowledge/${key}`,
+      owner: 'user',
+      deltasPerGeneration: DELTAS_PER_GENERATION,
+    });
   }
 
   /**
@@ -110,7 +46,7 @@ export class UserStore {
     await this.append(id, async (head) => {
       if (includedIn !== undefined && head.ids.includes(hashId(includedIn)))
         return void (written = includedIn);
-      const [replica, steps] = [head.replica.copy(REPLICA), select(head.deletedAt)];
+      const [replica, steps] = [head.replica.copy(head.replica.id), select(head.deletedAt)];
       const listReversals = trackKeys(
         replica,
         steps.flatMap(({ operations }) => operations),
@@ -125,204 +61,6 @@ export class UserStore {
     });
     return written;
   }
-
-  /** Applies reversals once. `select` gets the time of the last deletion. The values that they remove leave the store. */
-  takeBack(id: string, select: (deletedAt: number | undefined) => readonly Reversal[]): Promise<void> {
-    return this.append(id, ({ replica, deletedAt }) => {
-      const delta = applyReversals(replica.copy(REPLICA), select(deletedAt), Date.now());
-      return delta.context.size === 0 ? undefined : { knowledge: encodeKnowledge(delta), closes: true };
-    });
-  }
-
-  /** Removes all values. Only the time of the deletion stays. Throws ArtifactsUnavailable, ConfigInvalid. */
-  async delete(id: string): Promise<{ readonly hadValues: boolean }> {
-    const { artifacts, folder } = this;
-    if (!canDelete(artifacts))
-      throw new CadreError(
-        'ConfigInvalid',
-        'The artifact store cannot delete: add the methods `listRecords`, `removeRecords` and `removeRecord`',
-      );
-    await this.skipUnreadable();
-    let hadValues = false;
-    await this.append(id, ({ replica, deletedAt = 0 }) => {
-      hadValues = replica.knowledge.crdts.size > 0;
-      return { deletedAt: Math.max(Date.now(), deletedAt + 1), closes: true };
-    });
-    // A writer may have crashed before it removed an old generation.
-    const current = await this.findGeneration(0);
-    const stored = new Set<number>();
-    for await (const { name } of artifacts.listRecords(`${folder}/data`))
-      stored.add(Number(name.split('/')[3]));
-    for (const generation of stored) if (generation < current) await this.remove(generation);
-    return { hadValues };
-  }
-
-  /** Begins an empty generation if the current one is damaged, or if its key is gone. */
-  private async skipUnreadable(): Promise<void> {
-    const generation = await this.findGeneration(0);
-    try {
-      await this.readHead(generation);
-    } catch (error) {
-      if (!isCadreError(error) || !UNREADABLE.includes(error.type)) throw error;
-      await this.beginNext(generation, { ...emptySnapshot(), deletedAt: Date.now() });
-    }
-  }
-
-  /** Tries to add the change that `make` computes, until the current knowledge has the id of this write. */
-  private async append(name: string, make: (head: Head) => Promise<Change> | Change): Promise<void> {
-    const id = hashId(name);
-    let head = await this.readHead(0);
-    // A writer may have crashed between the start of this generation and the removal of the last.
-    if (head.generation > 0 && head.deltas === 0) await this.remove(head.generation - 1);
-    for (;;) {
-      while (head.isClosed) head = await this.leaveClosed(head);
-      if (head.ids.includes(id)) return;
-      const change = await make(head);
-      if (change === undefined) return;
-      head = await this.tryDelta(head, { id, ...change });
-    }
-  }
-
-  /** Competes for the next number. Returns the current head, which has the delta that won. */
-  private async tryDelta(head: Head, delta: Delta): Promise<Head> {
-    const [generation, number] = [head.generation, head.deltas + 1];
-    const content = toRecord({ ...delta, ...(number >= DELTAS_PER_GENERATION && { closes: true }) });
-    const end = await this.writeInto(generation, async () => {
-      addDelta(head, fromRecord(await this.artifacts.record(this.dataName(generation, number), content)));
-    });
-    return end === 'inTime' ? head : this.catchUp(generation, end);
-  }
-
-  /** Begins the generation after a closed one. Returns the current head. */
-  private async leaveClosed(head: Head): Promise<Head> {
-    const next = head.generation + 1;
-    const end = await this.writeInto(next, () => this.beginNext(head.generation, toSnapshot(head)));
-    return this.catchUp(next, end);
-  }
-
-  private async writeInto(generation: number, write: () => Promise<void>): Promise<WriteEnd> {
-    try {
-      await write();
-    } catch (error) {
-      // A write into a folder fails if another process removes that generation at the same time.
-      if (await this.hasGeneration(generation + 1)) return 'failedLate';
-      throw error;
-    }
-    return (await this.hasGeneration(generation + 1)) ? 'late' : 'inTime';
-  }
-
-  /** Returns the current head after a write into the generation `written`, and removes the data of a late write. */
-  private async catchUp(written: number, end: WriteEnd): Promise<Head> {
-    const head = await this.readHead(written);
-    if (head.generation > written) await this.remove(written);
-    // The write may have begun that generation, and failed before it removed the previous one.
-    if (end === 'failedLate' && written > 0) await this.remove(written - 1);
-    return head;
-  }
-
-  private async beginNext(generation: number, snapshot: Snapshot): Promise<void> {
-    await this.artifacts.record(this.dataName(generation + 1, 0), toRecord(snapshot));
-    await this.artifacts.record(this.generationName(generation + 1), new Uint8Array());
-    await this.remove(generation);
-  }
-
-  private async remove(generation: number): Promise<void> {
-    await this.artifacts.removeRecords?.(`${this.folder}/data/${generation}`);
-  }
-
-  /** `known`: a generation that has begun. */
-  private async readHead(known: number): Promise<Head> {
-    for (let generation = known; ; generation += 1) {
-      generation = await this.findGeneration(generation);
-      const head = await this.readGeneration(generation);
-      if (await this.hasGeneration(generation + 1)) continue;
-      if (head !== undefined) return head;
-      throw new CadreError(
-        'ArtifactMissing',
-        `The record ${this.dataName(generation, 0)} is not in the artifact store`,
-      );
-    }
-  }
-
-  private async readGeneration(generation: number): Promise<Head | undefined> {
-    const snapshot = generation === 0 ? emptySnapshot() : await this.recall<Snapshot>(generation, 0);
-    if (snapshot === undefined) return undefined;
-    const { ids, deletedAt } = snapshot;
-    const replica = ReplicaState.read(snapshot.replica, "the user's knowledge");
-    const head: Head = { generation, replica, ids, deletedAt, deltas: 0, isClosed: false };
-    while (!head.isClosed) {
-      const delta = await this.recall<Delta>(generation, head.deltas + 1);
-      if (delta === undefined) break;
-      // Late writes into a removed generation may conflict with each other. The caller then reads the next one.
-      addDelta(head, delta);
-    }
-    return head;
-  }
-
-  private async findGeneration(known: number): Promise<number> {
-    const read = async (number: number): Promise<true | undefined> =>
-      (await this.hasGeneration(number)) || undefined;
-    return (await findLastRecord({ number: known, value: true }, read)).number;
-  }
-
-  private async hasGeneration(generation: number): Promise<boolean> {
-    try {
-      return (await this.artifacts.recall(this.generationName(generation))) !== undefined;
-    } catch (error) {
-      // Only the name counts, so an old record needs no key.
-      if (isCadreError(error) && error.type === 'EncryptionKeyMissing') return true;
-      throw error;
-    }
-  }
-
-  private async recall<Value>(generation: number, number: number): Promise<Value | undefined> {
-    const name = this.dataName(generation, number);
-    const content = await this.artifacts.recall(name);
-    try {
-      return content && fromRecord<Value>(content);
-    } catch {
-      // The parser's message would quote the user's values.
-      throw new CadreError(
-        'ArtifactMissing',
-        `The record ${name} of a user's memory is damaged. Restore it, or delete that memory`,
-      );
-    }
-  }
-
-  private generationName(generation: number): string {
-    return `${this.folder}/generations/${generation}`;
-  }
-
-  private dataName(generation: number, number: number): string {
-    return `${this.folder}/data/${generation}/${number}`;
-  }
-}
-
-function hashId(id: string): string {
-  return digest(id, 12);
-}
-
-function versionOf({ replica, deletedAt }: Head): UserVersion {
-  return { lastWrite: replica.lastWrite, ...omitUndefined({ deletedAt }) };
-}
-
-function toSnapshot({ replica, ids, deletedAt }: Head): Snapshot {
-  return { replica: replica.toJSON(), ids, ...omitUndefined({ deletedAt }) };
-}
-
-function emptySnapshot(): Snapshot {
-  return { replica: ReplicaState.create(REPLICA).toJSON(), ids: [] };
-}
-
-function addDelta(head: Head, { id, knowledge, deletedAt, closes }: Delta): void {
-  if (knowledge !== undefined)
-    head.replica.merge(decodeKnowledge(knowledge, 'the delta'), Infinity, () => false);
-  // The context stays, so that no number of a write is used twice.
-  if (deletedAt !== undefined) head.replica.knowledge.crdts.clear();
-  head.deletedAt = deletedAt ?? head.deletedAt;
-  head.ids = [...head.ids, id].slice(-IDS_KEPT);
-  head.deltas += 1;
-  head.isClosed = closes === true;
 }
 
 /** Returns the size that counts towards {@link USER_MAXIMUM_BYTES}. */

@@ -16,6 +16,7 @@ import { withoutMappedUsage } from '../../core/task/usage';
 import { endLabelsMemo } from '../../core/task/labels';
 import { patched } from '../patches';
 import { WaitRules } from '../earlier-histories/earlier-wait-rules';
+import { markIfEarlier } from '../earlier-histories/earlier-knowledge';
 
 /** The state of a task in one run, computed from the events that the run records. */
 export class TaskRecord {
@@ -46,7 +47,7 @@ export class TaskRecord {
   }
 
   record(event: TaskEvent): void {
-    this.fold.next(event);
+    this.fold.next(markIfEarlier(event));
     this.ballots.add(event);
     if (event.type === 'taskResumed' && event.origin.kind === 'continuedAsNew')
       this.startedAt = event.origin.startedAt ?? this.startedAt;

@@ -66,7 +66,11 @@ async function fillUser(id: string): Promise<UserKnowledge> {
 }
 
 test.each([
-  ['--tenant acme', '--tenant needs --per'],
+  ['--tenant acme --check', '--tenant cannot be combined with --check'],
+  ['--tenant acme --delete --clear paid', '--delete cannot be combined with --clear'],
+  ['--migrate paid', '--migrate needs --to or --keep'],
+  ['--migrate paid --to acme --keep', '--keep cannot be combined with --to'],
+  ['--to acme', '--to needs --migrate'],
   ['--remember a', '--remember needs --per'],
   ['--forget a', '--forget needs --per'],
   ['--delete --yes', '--delete needs --per'],

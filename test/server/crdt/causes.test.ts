@@ -32,6 +32,7 @@ const hidden = taskNamed('hidden', { sharesKnowledge: false });
 const gates = new Gates();
 let cadre: ServerCadre;
 let user: string;
+let ofTenant: { tenant?: string };
 let orders = 0;
 /** The reads of all attempts of `ship` and of `check`. */
 let reads: { shipping: unknown[]; checking: unknown[] };
@@ -43,6 +44,7 @@ afterAll(() => (gates.openAll(), cadre.close()));
 beforeEach(() => {
   user = `order-${(orders += 1)}`;
   reads = { shipping: [], checking: [] };
+  ofTenant = {};
 });
 
 const ownersOf = ({ knowledge }: AgentContext) => [knowledge, knowledge.per('user')];
@@ -89,7 +91,7 @@ const idle = act(() => null);
 const broken = () => ApplicationFailure.nonRetryable('broken');
 
 const start = (script: Run, options = {}, task = 'work') =>
-  cadre.client.start(task, run(script), { context: { user } as never, ...options });
+  cadre.client.start(task, run(script), { context: { user } as never, ...ofTenant, ...options });
 const complete = async (script: Run, task?: string) => (await start(script, {}, task)).result();
 
 /** Returns the knowledge as a later task reads it. */
@@ -238,13 +240,20 @@ const PATHS: Record<string, () => Promise<unknown>> = {
         rows,
         context,
         retryFailed,
+        ...ofTenant,
       }));
       await cadre.client.temporal.workflow.getHandle(user).result();
     }
   },
 };
 
-test.each(Object.keys(PATHS))('%s sees the earlier changes, and replaces them', async (path) => {
+const CASES = Object.keys(PATHS).flatMap((path) => [
+  [path, {}] as const,
+  [path, { tenant: 'acme' }] as const,
+]);
+
+test.each(CASES)('%s sees the earlier changes, and replaces them %j', async (path, scope) => {
+  ofTenant = scope;
   await PATHS[path]?.();
   expect(reads.checking).not.toEqual([]);
   expect(reads).toEqual({

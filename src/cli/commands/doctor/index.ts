@@ -12,7 +12,7 @@ import { checkAddresses } from './database';
 import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
-import { checkKnowledgeSize } from './knowledge';
+import { checkKnowledgeSize, checkUnmigratedNames } from './knowledge';
 import { checkAgentModels, checkModel, checkPrices, checkRetiredModels } from './model';
 import { checkNativeConnection } from './native-connection';
 import { checkOtherTeams } from './other-teams';
@@ -81,6 +81,11 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
       const temporal = extended ?? client;
       const artifacts = encryptArtifacts(openArtifacts(), keyringOf(temporal));
       await checkOtherTeams({ temporal, cadre: config.cadre, artifacts }, add);
+      await checkUnmigratedNames(
+        { temporal, cadre: config.cadre, artifacts },
+        config.sharedKnowledge ?? [],
+        add,
+      );
       if (namesTeam(config, flags))
         await attempt('record', add, () => checkTeamRecord(temporal, config.cadre, artifacts, add));
     }

@@ -33,13 +33,22 @@ export interface ReadGaps {
   readonly isUnlisted?: true;
 }
 
+export interface Team {
+  readonly namespace: string;
+  readonly cadre: string;
+}
+
 /**
  * Access to the replicas of a cadre's agents, for programs that run agents. Each method rejects with
  * Temporal's errors.
  */
 export interface Replicas {
   /** Identifies the team in a store that several teams share. */
-  readonly team?: { readonly namespace: string; readonly cadre: string };
+  readonly team?: Team | undefined;
+  /** The names that all tenants share. Default: none. */
+  readonly sharedNames?: readonly string[] | undefined;
+  /** Returns the names that had entries before each tenant had its own knowledge. Default: none. */
+  findEarlierNames?: (() => Promise<string[]>) | undefined;
   /** Sends a message to `member`, and starts it if necessary. A message with changes makes it join the gossip. */
   remember(member: Member, message: Remember): Promise<void>;
   /**

@@ -4,7 +4,7 @@ import type { Stored } from '../../values/stored';
 
 /** A save that an undo can take back. */
 export interface Save {
-  /** The name of an agent, or `user:` and the key of a user. */
+  /** The name of an agent, `tenant:` and the name of a tenant, or `user:` and the key of a user. */
   readonly target: string;
   /** The name of the receipt. */
   readonly receipt: string;

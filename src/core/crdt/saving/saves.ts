@@ -1,8 +1,8 @@
 /**
  * Selects the saves of knowledge that a task must take back.
  *
- * 1. A save has one *target*: the replica of an agent, or the memory of a user. It leaves a *receipt* in the artifact
- *    store, with the operations that take it back.
+ * 1. A save has one *target*: the replica of an agent, the knowledge of a tenant, or the memory of a user. It leaves a
+ *    *receipt* in the artifact store, with the operations that take it back.
  * 2. A save that fails waits for a person. If a replica is full, the task fails instead, unless it has passed its pivot.
  */
 import { isDiscarded } from '../../delegation/call-tree';
@@ -14,6 +14,7 @@ import { type TaskState, isUnwinding } from '../../event-log/state';
 export const SAVE_STEP = 'knowledge';
 
 const USER_PREFIX = 'user:';
+const TENANT_PREFIX = 'tenant:';
 
 /** The saves to take back. `maps`: the ids of the steps. */
 export interface SaveSelection {
@@ -25,9 +26,18 @@ export function userTarget(key: string): string {
   return `${USER_PREFIX}${key}`;
 }
 
-/** Returns the key of a user, or undefined if the target is an agent. */
+/** Returns the key of a user, or undefined for any other target. */
 export function userOfTarget(target: string): string | undefined {
   return target.startsWith(USER_PREFIX) ? target.slice(USER_PREFIX.length) : undefined;
+}
+
+export function tenantTarget(tenant: string): string {
+  return `${TENANT_PREFIX}${tenant}`;
+}
+
+/** Returns the name of a tenant, or undefined for any other target. */
+export function tenantOfTarget(target: string): string | undefined {
+  return target.startsWith(TENANT_PREFIX) ? target.slice(TENANT_PREFIX.length) : undefined;
 }
 
 export function hasSaves({ saves, rowSaves }: TaskState): boolean {

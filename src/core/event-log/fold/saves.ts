@@ -3,11 +3,12 @@ import type { TaskEvent } from '../event';
 import type { Save } from '../../crdt/saving/save-state';
 import type { TaskState } from '../state';
 import { type Changes, withPhaseOfQuestions } from './changes';
+import { listTenantTargets } from '../../crdt/tenant-knowledge';
 
 export const SAVE_CHANGES: Changes<'remembered' | 'rememberFailed' | 'saveResolved' | 'savesUndone'> = {
   remembered: (state, { agents, saves }) => ({
     ...withSaves(state, saves),
-    ...(state.saving && { saving: { ...state.saving, done: agents } }),
+    ...(state.saving && { saving: { ...state.saving, done: [...agents, ...listTenantTargets(state)] } }),
     remembered: true,
   }),
   rememberFailed: failed,

@@ -32,6 +32,8 @@ export interface BatchInput extends TaskScope {
   /** Present if the user has not set `atOnce`. A worker with a local model then runs fewer rows. */
   readonly hasDefaultAtOnce?: true;
   readonly budget?: BatchBudget;
+  /** The knowledge that the rows of a tenant use. The first run sets it. Default: `team`, as up to 0.7.0. */
+  readonly knowledge?: 'team' | 'tenant';
   /** The generation: number of times that the batch was updated or its failed rows were started again. Default 0. */
   readonly retries?: number;
   /** Cost of the batch before its failed rows were started again. */
@@ -282,6 +284,11 @@ export type BatchWork = Pick<BatchInput, 'task' | 'context' | 'tenant'>;
 export function workKey(work: BatchWork): string {
   const scope = scopeOf(work);
   return Object.keys(scope).length === 0 ? work.task : `${work.task}#${digest(canonicalJson(scope))}`;
+}
+
+/** Returns true if the batch has a tenant, and began before each tenant had its own knowledge. */
+export function keepsTeamKnowledge({ tenant, knowledge }: BatchInput): boolean {
+  return tenant !== undefined && knowledge !== 'tenant';
 }
 
 /** Returns the root of a row's envelopes. */

@@ -23,6 +23,7 @@ import { isReplaced } from '../../../core/task/replacement';
 import { collectLeftovers } from '../../../core/delegation/leftovers';
 import { resolvedOnceMore, withPhaseOfQuestions } from '../../../core/event-log/fold/changes';
 import { warningsField } from '../../../core/task/warnings';
+import { listTenantTargets } from '../../../core/crdt/tenant-knowledge';
 
 /** Returns the event that replaces the state of a row. */
 export function resumedEvent(snapshot: TaskState): TaskEvent & { type: 'taskResumed' } {
@@ -209,7 +210,8 @@ function withoutSavedChanges(state: TaskState, hasCompleted: boolean): TaskState
   if (!state.remembered) return state;
   const unsaved = (id: string, step: StepState & { kind: 'completed' }): StepState => {
     const planned = planStep(state, id);
-    const isRefused = planned && state.saving?.done.includes(agentOf(state, planned) ?? '') === false;
+    const targets = [...(planned ? [agentOf(state, planned) ?? ''] : []), ...listTenantTargets(state)];
+    const isRefused = targets.some((target) => state.saving?.done.includes(target) === false);
     const { decisions: _decisions, ...withChanges } = step;
     return isRefused && !hasCompleted ? withChanges : withoutSaved(step, hasCompleted);
   };

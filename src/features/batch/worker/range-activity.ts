@@ -12,6 +12,7 @@ import {
   hasWarnings,
   type RowRange,
   batchRoot,
+  keepsTeamKnowledge,
   subtractTotals,
 } from '../core/batch';
 import { wallTimeReached } from '../../../core/budget/budget';
@@ -260,10 +261,11 @@ class RangeAttempt {
   private async saveKnowledge(runs: readonly RowRun[]): Promise<void> {
     const { batchId, dependencies, activity, request, stop } = this;
     // The replica may need this worker, whose workflows stop first.
-    const saves = new RangeSaves(batchId, dependencies, () => {
+    const throwIfStopped = (): void => {
       if (dependencies.stopping.aborted) throw workerStops();
       if (!activity.cancellationDetails?.cancelRequested) activity.cancellationSignal.throwIfAborted();
-    });
+    };
+    const saves = new RangeSaves(batchId, dependencies, throwIfStopped, keepsTeamKnowledge(request.batch));
     const logs = runs.map(({ log }) => log);
     const opened = await saves.save(logs);
     if (opened.length === 0) return;

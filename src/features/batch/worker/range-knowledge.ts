@@ -12,6 +12,9 @@ const READ_AGE_MAXIMUM = 1000;
 export function withSharedReads(replicas: Replicas): Replicas & { refresh(): void } {
   const reads = new Map<Member, { read: ReturnType<Replicas['read']>; waitsUntil: number }>();
   return {
+    team: replicas.team,
+    sharedNames: replicas.sharedNames,
+    findEarlierNames: replicas.findEarlierNames?.bind(replicas),
     refresh: () => reads.clear(),
     confirm: (member, id) => replicas.confirm(member, id).finally(() => reads.clear()),
     catchUp: (member) => replicas.catchUp(member),

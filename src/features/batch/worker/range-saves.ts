@@ -9,7 +9,8 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { READS_AT_ONCE } from '../../../activities/crdt/learned-steps';
-import { saveTask } from '../../../activities/crdt/remember';
+import { saveForTarget, saveTask } from '../../../activities/crdt/remember';
+import { addEarlierNames } from '../../../activities/crdt/save-for-tenant';
 import {
   MESSAGE_MAXIMUM_BYTES,
   REPLICA_STUCK,
@@ -17,7 +18,6 @@ import {
   type SaveOptions,
   type SaveResult,
   joinParts,
-  saveForAgent,
   saveForUser,
   unlessOutage,
 } from '../../../activities/crdt/save';
@@ -64,11 +64,12 @@ const CHECK_INTERVALS = [100, 2000] as const;
 const CHECKS_MAXIMUM = 30;
 
 export class RangeSaves {
-  /** `throwIfStopped` ends the wait for a replica. */
+  /** `throwIfStopped` ends the wait for a replica. `keepsTeamKnowledge`: see the function in `core/batch.ts`. */
   constructor(
     private readonly batchId: string,
     private readonly dependencies: SaveDependencies,
     private readonly throwIfStopped: () => void,
+    private readonly keepsTeamKnowledge = false,
   ) {}
 
   /** Returns the rows that it has opened again. */
@@ -94,6 +95,11 @@ export class RangeSaves {
   private async saveGroup(logs: readonly RowJournal[], id: string): Promise<void> {
     const rows = await mapConcurrently(logs, READS_AT_ONCE, (log) => this.load(log));
     const options = { root: rows[0]?.request.root ?? '', id, task: this.batchId };
+    if (this.keepsTeamKnowledge)
+      await addEarlierNames(
+        this.dependencies,
+        rows.flatMap(({ learned }) => learned?.changes ?? []),
+      );
     for (const agent of new Set(rows.flatMap(({ learned }) => [...(learned?.agents.keys() ?? [])]))) {
       const parts = rows.flatMap((of): AgentPart[] => {
         const part = of.log.state.saving ? undefined : of.learned?.agents.get(agent);
@@ -113,8 +119,10 @@ export class RangeSaves {
   private async load(log: RowJournal): Promise<RowSave> {
     // A row has no recorded start. It is running from its first read of the user's knowledge.
     const completed = log.facts.end?.kind === 'completed' ? { completion: { startedAt: Infinity } } : {};
+    // The state of a row that an earlier release has started lacks this mark.
+    const state = this.keepsTeamKnowledge ? { ...log.state, keepsTeamKnowledge: true as const } : log.state;
     const request = {
-      ...(rememberRequest(log.state) as RememberRequest),
+      ...(rememberRequest(state) as RememberRequest),
       task: rowTaskId(this.batchId, log.row),
       ...completed,
     };
@@ -130,7 +138,7 @@ export class RangeSaves {
     if (parts.length === 0) return;
     if (jsonBytes(joinParts(parts)) <= MESSAGE_MAXIMUM_BYTES) {
       const result = await this.untilProcessed((isSent) =>
-        saveForAgent(this.dependencies, agent, parts, { ...options, isSent }),
+        saveForTarget(this.dependencies, agent, parts, { ...options, isSent }),
       );
       // The changes may have arrived, so they must not be sent under other ids.
       if (result.failure && !result.isRefused)

@@ -1,4 +1,4 @@
-import { type BatchInput, JUDGE_TASK, rowRoot } from '../core/batch';
+import { type BatchInput, JUDGE_TASK, keepsTeamKnowledge, rowRoot } from '../core/batch';
 import { CadreError } from '../../../core/errors/failures';
 import type { TaskEvent } from '../../../core/event-log/event';
 import { makeGoal } from '../../../core/task/input';
@@ -44,6 +44,7 @@ export class RowPlanner {
         root: rowRoot(this.root, row),
         ...goal,
         ...scopeOf(this.batch),
+        ...(keepsTeamKnowledge(this.batch) && { keepsTeamKnowledge: true }),
         ...omitUndefined({ mapped }),
       },
       { type: 'planned', plan, policies, by: 'caller', term: 0 },

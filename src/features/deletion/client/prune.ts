@@ -33,6 +33,7 @@ import { deleteRehearsal, previewRehearsalDeletion } from './delete-rehearsal';
 import { RehearsalRecords } from '../../rehearsal/client/rehearsal-records';
 import { parseWhen } from '../../../core/time/when';
 import { readClock, testClocks } from '../../../client/clock';
+import { pruneTenantVersions } from '../../../storage/knowledge/prune-tenant-versions';
 
 const AT_ONCE = 16;
 /** A number without a unit may be an age or a time, whatever spaces and quotes surround it. */
@@ -181,6 +182,7 @@ class Pruning {
       for (const upload of this.uploads) await removeOwnedCopies(artifacts, upload);
       const team = { namespace: this.client.temporal.options.namespace, cadre: this.client.cadre };
       await pruneUndoneWrites(artifacts, team, this.before);
+      await pruneTenantVersions(artifacts, team, this.before);
     }
     const uploads = this.uploads.reduce((sum, upload) => sum + upload.artifacts.size, 0);
     return {

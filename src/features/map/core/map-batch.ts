@@ -72,6 +72,7 @@ export function makeMapBatch(
       atOnce,
       ...rows,
       ...scopeOf(envelope),
+      ...(envelope.tenant !== undefined && !envelope.hasTenantKnowledge && { knowledge: 'team' }),
       mapped,
       ...omitUndefined({ budget, hasDefaultAtOnce }),
     },

@@ -28,6 +28,7 @@ import { Unrehearsable } from './not-rehearsed';
 import { withRealClock } from './recorded-clock';
 import type { StepRecord } from './step-record';
 import { makeReadCall, selectNotes } from '../../../activities/board/step-board';
+import { TenantView } from '../../../activities/crdt/tenant-view';
 
 export interface ContextSource extends Pick<AgentContext, 'signal' | 'log'> {
   readonly temporal: Client;
@@ -130,15 +131,18 @@ function openKnowledge(
   { temporal, cadre, agent, step: { task } }: ContextSource,
   envelope: Envelope,
 ): AgentKnowledge {
+  const artifacts = withoutWrites(withRealClock(task.artifacts));
+  const replicas = new TemporalReplicas(temporal, cadre);
   const source = new StepKnowledge({
     scope: { namespace: temporal.options.namespace, taskQueue: taskQueue(cadre) },
     envelope,
     // Today's knowledge already has the changes of the task.
     learned: listLatestLearned(task.state, envelope.step) && [],
-    artifacts: withoutWrites(withRealClock(task.artifacts)),
+    artifacts,
+    tenant: envelope.hasTenantKnowledge && new TenantView(artifacts, replicas, envelope),
     async readTeam() {
       // Unlike `read`, `readMerged` starts no replica.
-      const part = await new TemporalReplicas(temporal, cadre).readMerged(memberFor(agent, envelope.root));
+      const part = await replicas.readMerged(memberFor(agent, envelope.root));
       const replica = ReplicaState.create(UNSAVED);
       replica.merge(decodeKnowledge(part.delta, 'the knowledge'), Infinity);
       return replica;

@@ -29,7 +29,7 @@ export interface UndoItem {
   readonly count: number;
   /**
    * Present if the item is not a step. `files`: the changes of a turn in the workspace of its thread. `knowledge`: what
-   * the agent `name` has saved for the team. `memory`: what was saved for users.
+   * the agent `name` has saved for the team, or what the tenant has if `name` is `tenant:NAME`. `memory`: what was saved for users.
    */
   readonly subject?: 'files' | 'knowledge' | 'memory';
 }

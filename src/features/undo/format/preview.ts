@@ -2,6 +2,7 @@
 import { countOf } from '../../../core/text/count-of';
 import type { StayReason, UndoItem, UndoPreview } from '../core/preview';
 import { displayAgent, displayStep } from '../../../core/naming/display-names';
+import { tenantOfTarget } from '../../../core/crdt/saving/saves';
 
 const FILES = 'the changes to the files of the workspace';
 
@@ -19,6 +20,8 @@ const STAYS: Readonly<Record<StayReason, (item: UndoItem) => string>> = {
 export function formatItem({ name, step, count, subject }: UndoItem): string {
   if (subject === 'files') return FILES;
   const ofRows = step === undefined ? '' : ` in the rows of ${step}`;
+  const tenant = subject === 'knowledge' ? tenantOfTarget(name) : undefined;
+  if (tenant !== undefined) return `the knowledge that was saved for the tenant ${tenant}${ofRows}`;
   if (subject === 'knowledge') return `the knowledge that ${displayAgent(name)} has saved${ofRows}`;
   if (subject === 'memory') return `what was saved in the memory of users${ofRows}`;
   if (step === undefined) return `${countOf(count, 'step')} of ${displayAgent(name)}`;

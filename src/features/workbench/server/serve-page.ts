@@ -240,6 +240,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'team',
   'undoEffects',
   'teamsWithWorkers',
+  'tenantKnowledge',
   'thread',
   'threads',
   'timeline',

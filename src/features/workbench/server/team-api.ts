@@ -62,6 +62,7 @@ import { runTryProcess } from './try-process';
 import { TeamThreads } from './team-threads';
 import { findUndo } from '../../../client/task/undo-status';
 import { withoutOwnerYet } from '../../../storage/copies/upload';
+import type { TenantKnowledgeStatus } from '../../../client/crdt/tenant-knowledge';
 
 const WAITING_MAXIMUM = 100;
 
@@ -160,6 +161,10 @@ export class TeamApi implements PageApi {
     const check = await this.client.knowledge.check();
     const knowledge = check.replicas.length === 0 ? null : await this.client.knowledge.read();
     return { knowledge, check };
+  }
+
+  async tenantKnowledge(tenant: string): Promise<TenantKnowledgeStatus> {
+    return this.client.knowledge.tenant(tenant).read();
   }
 
   async userKnowledge({ field, id, tenant }: UserRequest): Promise<UserKnowledgeReport> {

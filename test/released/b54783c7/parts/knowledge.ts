@@ -1,3 +1,4 @@
+import { until } from '../../../support/cli';
 import { STORES } from '../inputs';
 import { type OpenedArchive, STATES } from '../opened-archive';
 
@@ -106,11 +107,34 @@ export function defineKnowledgeTests(site: OpenedArchive): void {
 
   test("the tasks of two tenants add to the team's counter, and their users stay apart", async () => {
     const open = { 'tenant-acme-asks': 'refund', 'tenant-globex-hangs': 'charge' };
+    await expect(site.client.knowledge.migrate('tenant total', { to: ['acme'] })).rejects.toThrow(
+      /would lack their changes: tenant-acme-asks\./,
+    );
     for (const [guest, tool] of Object.entries(open)) {
       expect(await site.finish(guest)).toBe(`porter served ${guest}.`);
       expect(site.listWork(guest)).toEqual({ paid: ['porter answer'], effects: ['jot porter', tool] });
     }
     for (const guest of Object.keys(open))
       expect(await site.readSaved(guest, 'tenant total')).toEqual([400, 200]);
+  });
+
+  test("a tenant's new task waits for the team's entries, and continues with their copy", async () => {
+    const { client } = site;
+    const guest = 'tenant-new';
+    expect(await client.knowledge.listUnmigrated()).toContain('tenant total');
+    for (const name of ['tenant authors', 'tenant owner']) await client.knowledge.migrate(name, { to: [] });
+    const scope = { tenant: 'globex', context: { user: { id: guest } } };
+    const task = await client.start('tenant', { guest }, scope);
+    await until(async () => (await client.inbox()).some((item) => item.task === task.id));
+
+    await client.knowledge.migrate('tenant total', { to: ['globex'] });
+    expect(await task.result()).toBe(`porter served ${guest}.`);
+    const { crdts } = await client.knowledge.tenant('globex').read();
+    expect(Object.fromEntries(crdts.map(({ name, value }) => [name, value]))).toEqual({
+      'tenant total': 500,
+      'tenant authors': ['porter'],
+      'tenant owner': 'porter',
+    });
+    expect(await site.readSaved(guest, 'tenant total')).toEqual([400, 100]);
   });
 }

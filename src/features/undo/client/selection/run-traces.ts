@@ -4,7 +4,7 @@ import { PRESENT_RUN, readFacts } from '../../../../client/event-log/history-rea
 import { isRemoval } from '../../../../core/crdt/collection';
 import { addressOf } from '../../../../core/crdt/reversal';
 import { TaskProjection } from '../../../../core/event-log/projection';
-import { userOfTarget } from '../../../../core/crdt/saving/saves';
+import { tenantOfTarget, userOfTarget } from '../../../../core/crdt/saving/saves';
 import type { TaskState } from '../../../../core/event-log/state';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
 import { readReceipt } from '../../../../storage/knowledge/receipts';
@@ -35,8 +35,8 @@ export function kindOfKey(key: string): KeyKind | undefined {
 export class TraceReader {
   private readonly held = new Set<string>();
   private readonly owners = new Set<string>();
-  /** The key of the user of each receipt, or undefined for the team. */
-  private readonly receipts = new Map<string, string | undefined>();
+  /** The start of the keys of each receipt. It names the owner of the knowledge. */
+  private readonly receipts = new Map<string, string>();
   private readonly changes: StoredChanges[] = [];
 
   /** Adds the state of the task, or of one of its rows. Its queue key may be that of a task which it has called. */
@@ -48,7 +48,8 @@ export class TraceReader {
     if (owner !== undefined) this.owners.add(owner);
     for (const { target, receipt } of saves) {
       const user = userOfTarget(target);
-      this.receipts.set(receipt, user);
+      const ofKnowledge = tenantOfTarget(target) === undefined ? 'knowledge' : `knowledge\n${target}`;
+      this.receipts.set(receipt, user === undefined ? ofKnowledge : `memory\n${user}`);
       if (user !== undefined) this.owners.add(target);
     }
     for (const { changes } of listSavedChanges(state)) this.changes.push(changes);
@@ -57,10 +58,10 @@ export class TraceReader {
   /** `at`: the time at which the run got its queue key or its lock. Damaged records are skipped. */
   async read(artifacts: ArtifactStore, at: number): Promise<Traces> {
     const keys = new Map([...this.held].map((key) => [key, at]));
-    await mapConcurrently([...this.receipts], READS_AT_ONCE, async ([name, user]) => {
+    await mapConcurrently([...this.receipts], READS_AT_ONCE, async ([name, owner]) => {
       for (const one of (await readReceipt(artifacts, name).catch(unlessDamaged))?.reversals ?? []) {
         if (!('written' in one)) continue;
-        const key = `${user === undefined ? 'knowledge' : `memory\n${user}`}\n${addressOf(one)}`;
+        const key = `${owner}\n${addressOf(one)}`;
         for (const [, , ms, logical] of one.written)
           keys.set(key, Math.max(keys.get(key) ?? 0, ms + Math.min(logical, 999) / 1000));
       }

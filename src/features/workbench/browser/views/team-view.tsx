@@ -10,6 +10,7 @@ import { Memories, Tasks } from '../team/members';
 import { Schedules } from '../team/schedules';
 import { Budgets, Costs } from '../team/spending';
 import { TeamGraph } from '../team/team-graph';
+import { TenantKnowledge } from '../team/tenant-knowledge';
 import { UserKnowledge } from '../team/user-knowledge';
 
 const BREAKERS_INTERVAL = 3000;
@@ -33,6 +34,7 @@ export function TeamView(): JSX.Element {
         <Costs by="tenant" />
         <Memories />
         <Knowledge />
+        <TenantKnowledge />
         <UserKnowledge />
       </div>
     </main>

@@ -1,0 +1,133 @@
+/**
+ * Saves the changes of ended tasks or rows in the knowledge of their tenant. The receipt is written before the changes.
+ * It names the version that they change, so a repeat recognises the save after any number of others.
+ */
+import { log } from '@temporalio/activity';
+import { type Knowledge, join, noKnowledge } from '../../core/crdt/knowledge';
+import { MAX_ENTRIES, type ReplicaState } from '../../core/crdt/replica';
+import { type KeyReversal, trackKeys } from '../../core/crdt/reversal';
+import { isVoteCopy } from '../../core/crdt/saving/memory';
+import { isKnowledgeFull, tenantTarget } from '../../core/crdt/saving/saves';
+import { type TenantOperation, notMigrated } from '../../core/crdt/tenant-knowledge';
+import { isCadreError } from '../../core/errors/failures';
+import type { Change } from '../../core/task/step-changes';
+import { EarlierNames } from '../../storage/knowledge/earlier-names';
+import { type Receipt, readReceipt, receiptName, writeReceipt } from '../../storage/knowledge/receipts';
+import { TenantStore } from '../../storage/knowledge/tenant-store';
+import {
+  type OfRow,
+  type SaveDependencies,
+  type SaveOptions,
+  type SaveResult,
+  attribute,
+  joinParts,
+  listSaves,
+  unlessOutage,
+  withCoauthors,
+} from './save';
+import type { Learned } from './task-knowledge';
+
+/** A refusal is the last try of its receipt. */
+const AFTER_ALL_TRIES = { lastWrite: Number.MAX_SAFE_INTEGER };
+
+interface TenantSave {
+  readonly tenant: string;
+  readonly parts: readonly OfRow<Learned>[];
+  readonly operations: readonly TenantOperation[];
+  /** The name of the receipt. */
+  readonly name: string;
+  readonly waitsForMigration: boolean;
+}
+
+/** As for a replica, a refusal is final for its id, and each retry has a new one. Throws outages. */
+export async function saveForTenant(
+  dependencies: SaveDependencies,
+  tenant: string,
+  parts: readonly OfRow<Learned>[],
+  { root, id, task, retries = 0, isLast = false }: SaveOptions,
+): Promise<SaveResult> {
+  const target = tenantTarget(tenant);
+  let { operations } = joinParts(parts);
+  let lastRetry = isLast ? retries + 1 : retries;
+  for (let retry = 0; operations.length > 0; retry += 1) {
+    const name = receiptName(root, target, `${id}@${retry}`);
+    const save = { tenant, parts, operations, name, waitsForMigration: !isLast };
+    const receipt = await trySave(dependencies, save).catch(unlessOutage);
+    if ('type' in receipt) return { target, saves: [], failure: receipt };
+    const { refusal } = receipt;
+    if (refusal === undefined)
+      return { target, saves: listSaves(target, name, receipt).map((one) => withCoauthors(one, parts)) };
+    if (isKnowledgeFull(refusal) && operations.some(isVoteCopy)) {
+      log.warn(`The copy of a vote was not saved in the tenant's knowledge. ${refusal.message}`, { task });
+      operations = operations.filter((operation) => !isVoteCopy(operation));
+      lastRetry += 1;
+    }
+    if (retry >= lastRetry) return { target, saves: [], failure: refusal, isRefused: true };
+  }
+  return { target, saves: [] };
+}
+
+/** Makes tenants wait for the names to which an earlier task of a tenant writes in the team's knowledge. Throws outages. */
+export async function addEarlierNames(
+  { artifacts, replicas }: SaveDependencies,
+  changes: readonly Change[],
+): Promise<void> {
+  const names = changes.flatMap((change) =>
+    change.user !== undefined || isVoteCopy(change) ? [] : [change.name],
+  );
+  if (names.length > 0) await new EarlierNames(artifacts, replicas).add(names);
+}
+
+/** Returns the receipt of a save that has ended, now or earlier. */
+async function trySave(dependencies: SaveDependencies, save: TenantSave): Promise<Receipt> {
+  const { artifacts, replicas } = dependencies;
+  const { tenant, parts, operations, name } = save;
+  const store = new TenantStore(artifacts, replicas.team, tenant);
+  const known = await readReceipt(artifacts, name);
+  if (known?.refusal !== undefined) return known;
+  if (known?.version !== undefined && (await store.hasWritten(name, known.version.lastWrite))) return known;
+  let ofKeys: KeyReversal[] = [];
+  try {
+    if (save.waitsForMigration) await checkMigrated(dependencies, save);
+    await store.write({
+      id: name,
+      change(replica) {
+        const listReversals = trackKeys(replica, operations);
+        const delta = applyOperations(replica, operations);
+        ofKeys = listReversals();
+        return delta;
+      },
+      onTry: (version) => writeReceipt(artifacts, name, { reversals: attribute(ofKeys, parts), version }),
+    });
+  } catch (error) {
+    if (
+      !isCadreError(error) ||
+      !['KnowledgeFull', 'KnowledgeNotMigrated', 'InputInvalid'].includes(error.type)
+    )
+      throw error;
+    const refusal = { type: error.type, message: error.message };
+    await writeReceipt(artifacts, name, { reversals: [], refusal, version: AFTER_ALL_TRIES });
+  }
+  return (await readReceipt(artifacts, name)) ?? { reversals: [] };
+}
+
+/** A step that only writes is not stopped, because its retry could repeat an effect. So its task waits here. */
+async function checkMigrated(
+  { artifacts, replicas }: SaveDependencies,
+  { tenant, operations }: TenantSave,
+): Promise<void> {
+  const undecided = await new EarlierNames(artifacts, replicas).listUndecided();
+  const waiting = operations.find((one) => undecided.includes(one.name) && !isVoteCopy(one));
+  if (waiting !== undefined) throw notMigrated(waiting.name, tenant);
+}
+
+function applyOperations(replica: ReplicaState, operations: readonly TenantOperation[]): Knowledge {
+  const delta = noKnowledge('keys');
+  const now = Date.now();
+  for (const operation of operations) {
+    const maxEntries = isVoteCopy(operation) ? MAX_ENTRIES : (operation.maxEntries ?? Infinity);
+    const applied = replica.apply(operation, now, maxEntries);
+    if (applied !== undefined) join(delta, applied);
+  }
+  return delta;
+}

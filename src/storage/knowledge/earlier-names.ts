@@ -1,0 +1,71 @@
+/**
+ * The names under which the team's knowledge has entries from before each tenant had its own knowledge. Those entries
+ * may belong to any tenant, so a person decides who gets them.
+ */
+import type { Replicas } from '../../core/crdt/replicas/replicas';
+import type { ArtifactStore } from '../artifact-store';
+import { RecordList } from '../records/record-list';
+import { tenantsFolder } from './tenant-store';
+
+/** The first entry has the names that the team had. Tasks that keep the team's knowledge add theirs later. */
+type Entry =
+  | { readonly found: readonly string[] }
+  | { readonly migrated: string; readonly to: readonly string[] };
+
+export type TeamNames = Pick<Replicas, 'team' | 'sharedNames' | 'findEarlierNames'>;
+
+/** Its methods must not run in parallel. */
+export class EarlierNames {
+  private readonly entries: RecordList<Entry>;
+
+  constructor(
+    artifacts: ArtifactStore,
+    private readonly source: TeamNames,
+  ) {
+    this.entries = new RecordList(artifacts, `${tenantsFolder(source.team)}/earlier-names`);
+  }
+
+  /** Returns the names that are not shared, and about which no person has decided. `dryRun`: stores nothing. */
+  async listUndecided({ dryRun = false } = {}): Promise<string[]> {
+    const entries = await this.read(dryRun);
+    const decided = entries.flatMap((entry) => ('migrated' in entry ? [entry.migrated] : []));
+    const settled = new Set([...decided, ...(this.source.sharedNames ?? [])]);
+    return listFound(entries).filter((name) => !settled.has(name));
+  }
+
+  /** Returns the tenants that have a copy of the entries under `name`. */
+  async listCopies(name: string): Promise<string[]> {
+    const entries = await this.entries.read();
+    return entries.flatMap((entry) => ('migrated' in entry && entry.migrated === name ? entry.to : []));
+  }
+
+  /** Adds the names to which an earlier task of a tenant writes. */
+  async add(names: readonly string[]): Promise<void> {
+    const known = new Set(listFound(await this.read()));
+    const found = [...new Set(names)].filter((name) => !known.has(name));
+    if (found.length > 0) await this.append({ found });
+  }
+
+  /** Records that the tenants `to` have a copy, and that all others start without the entries. */
+  async decide(name: string, to: readonly string[]): Promise<void> {
+    await this.read();
+    await this.append({ migrated: name, to });
+  }
+
+  private async read(dryRun = false): Promise<readonly Entry[]> {
+    const entries = await this.entries.read();
+    if (entries.length > 0) return entries;
+    const first = { found: (await this.source.findEarlierNames?.()) ?? [] };
+    if (dryRun) return [first];
+    await this.entries.add(first, () => true);
+    return this.entries.read();
+  }
+
+  private async append(entry: Entry): Promise<void> {
+    await this.entries.add(entry, (other) => JSON.stringify(other) === JSON.stringify(entry));
+  }
+}
+
+function listFound(entries: readonly Entry[]): string[] {
+  return [...new Set(entries.flatMap((entry) => ('found' in entry ? entry.found : [])))];
+}
