@@ -38,6 +38,7 @@ const BENCHMARKS = {
   thread: ['five minutes', 'half a minute'],
   postgres: ['one minute', 'ten seconds'],
   'user-memory': ['four minutes', 'one minute'],
+  'tenant-knowledge': ['two minutes', 'half a minute'],
   workspaces: ['four minutes', 'one minute'],
 };
 
