@@ -88,6 +88,13 @@ import { warnOfOtherTeams } from '../client/other-teams';
 import { type AdoptOptions, type Adoption, adopt } from '../client/team-record/adopt';
 import { TeamGuard } from '../client/team-record/team-guard';
 import { UserKnowledge } from '../client/crdt/user-knowledge';
+import { TenantKnowledge } from '../client/crdt/tenant-knowledge';
+import {
+  type KnowledgeMigration,
+  type MigrateOptions,
+  listUnmigrated,
+  migrateKnowledge,
+} from '../client/crdt/migrate-knowledge';
 
 export interface CadreClientOptions extends ConnectionFlags, TemporalExtensions {
   /** Name of the cadre. Default `cadre`. */
@@ -155,6 +162,15 @@ export class CadreClient {
       id: string | number,
       options?: { readonly tenant?: string | undefined },
     ): UserKnowledge;
+    /** Returns the knowledge of a tenant. Throws InputInvalid. */
+    tenant(name: string): TenantKnowledge;
+    /** Returns the names with entries from before each tenant had its own knowledge, about which no person has decided. */
+    listUnmigrated(): Promise<string[]>;
+    /**
+     * Copies the team's entries under `name` to the tenants `to`, and continues the tasks that wait for that name. Safe to
+     * repeat. Throws InputInvalid, also while earlier tasks of these tenants run, ConfigInvalid and KnowledgeFull.
+     */
+    migrate(name: string, options: MigrateOptions): Promise<KnowledgeMigration>;
   };
   /** The schedules that start tasks. */
   readonly schedules: Pick<Schedules, 'list' | 'apply' | 'pause' | 'resume'>;
@@ -202,7 +218,21 @@ export class CadreClient {
       user.beforeDelete = async () => this.guard?.checkDeletion();
       return user;
     };
-    this.knowledge = Object.assign(shared, { per });
+    const tenant = (name: string): TenantKnowledge => {
+      const knowledge = new TenantKnowledge(
+        this.artifacts,
+        { namespace: temporal.options.namespace, cadre },
+        name,
+      );
+      knowledge.beforeDelete = async () => this.guard?.checkDeletion();
+      return knowledge;
+    };
+    this.knowledge = Object.assign(shared, {
+      per,
+      tenant,
+      listUnmigrated: () => listUnmigrated(this),
+      migrate: (name: string, given: MigrateOptions) => migrateKnowledge(this, name, given),
+    });
     this.schedules = new Schedules(temporal, cadre);
     this.workers = new Workers(temporal, cadre);
   }

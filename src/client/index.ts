@@ -38,6 +38,8 @@ export {
 export type { AgentStatus, ReplicaStatus } from './crdt/replicas';
 export type { KnowledgeCheck } from './crdt/knowledge-check';
 export type { CrdtStatus, EntryStatus, KnowledgeStatus, Written } from './crdt/knowledge-status';
+export type { KnowledgeMigration, MigrateOptions } from './crdt/migrate-knowledge';
+export type { TenantKnowledge, TenantKnowledgeStatus } from './crdt/tenant-knowledge';
 export type { UserKnowledge, UserKnowledgeStatus } from './crdt/user-knowledge';
 export type { Exchange } from './crdt/shared-knowledge';
 export type { DatedDecision } from '../core/crdt/replicas/replica-state';

@@ -1011,6 +1011,53 @@ const ERASURE = [
     },
   },
   {
+    title: 'tenants: a tenant does not read the knowledge of another',
+    file: 'src/storage/knowledge/tenant-store.ts',
+    text: 'digest(boundaryOf({ tenant }), 32)',
+    replacement: 'digest(boundaryOf({}), 32)',
+    test: {
+      file: 'test/storage/knowledge/tenant-store.test.ts',
+      title: 'two tenants have separate knowledge',
+    },
+  },
+  {
+    title: 'tenants: the team does not get the changes of a tenant',
+    file: 'src/core/crdt/tenant-knowledge.ts',
+    text: 'operation.isShared === true',
+    replacement: 'operation.isShared !== undefined || true',
+    test: {
+      file: 'test/server/crdt/tenants.test.ts',
+      title: 'the team and each tenant have their own knowledge, except for the shared names',
+    },
+  },
+  {
+    title: 'tenants: a step does not read an empty set in place of earlier entries',
+    file: 'src/activities/crdt/tenant-view.ts',
+    text: 'if (!this.undecided.includes(name)) return;',
+    replacement: 'if (name.length >= 0) return;',
+    test: {
+      file: 'test/server/crdt/tenants.test.ts',
+      title: 'a step that reads them waits, even if it catches the error, and continues with their copy',
+    },
+  },
+  {
+    title: 'tenants: a repeated save counts once',
+    file: 'src/storage/knowledge/tenant-store.ts',
+    text: '?.id === hashId(id)',
+    replacement: '?.id === id',
+    test: {
+      file: 'test/storage/knowledge/tenant-store.test.ts',
+      title: 'a repeated save counts once, also after hundreds of other saves',
+    },
+  },
+  {
+    title: 'tenants: a deletion removes the earlier versions of the knowledge',
+    file: 'src/storage/knowledge/delta-store.ts',
+    text: 'await artifacts.removeRecords(this.dataFolder(generation));',
+    replacement: 'await this.remove(generation);',
+    test: { file: 'test/storage/knowledge/tenant-store.test.ts', title: 'a deletion removes all versions' },
+  },
+  {
     title: 'knowledge: the preview of --clear removes nothing',
     file: 'src/client/crdt/clear-collection.ts',
     text: 'if (options.dryRun !== true) await',

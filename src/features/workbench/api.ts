@@ -43,6 +43,7 @@ import type { ChangedFile } from '../workspace/storage/list-changes';
 import type { UndoStatus } from '../../core/saga/take-back';
 import type { ThreadJob } from '../../core/thread/job';
 import type { TryApi } from './try-api';
+import type { TenantKnowledgeStatus } from '../../client/crdt/tenant-knowledge';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
 export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
@@ -118,6 +119,7 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   pauseSchedule(request: { readonly task: string; readonly paused: boolean }): Promise<ScheduleStatus>;
   agents(): Promise<readonly AgentStatus[]>;
   knowledge(): Promise<KnowledgeReport>;
+  tenantKnowledge(tenant: string): Promise<TenantKnowledgeStatus>;
   userKnowledge(request: UserRequest): Promise<UserKnowledgeReport>;
 }
 

@@ -1,6 +1,7 @@
 // Everything that Cadre stores or shares, for two tenants with equal names. A new kind of data gets a row.
 import { until } from '../../support/cli';
 import { type TenantRow, SECRET, cadre, gates, makeStep, runStep, say, useTeam } from './stage';
+import { KNOWLEDGE_ROWS } from './knowledge-rows';
 import { THREAD_ROWS } from './thread-rows';
 
 useTeam();
@@ -23,6 +24,7 @@ async function runBatch(tenant: string, output: string): Promise<unknown> {
 
 const ROWS: readonly TenantRow[] = [
   ...THREAD_ROWS,
+  ...KNOWLEDGE_ROWS,
   {
     what: "a user's knowledge in a step",
     write: saveFact,
