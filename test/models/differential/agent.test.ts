@@ -49,7 +49,10 @@ function makeTeam(
     .map((name) => [
       name,
       {
+        // The SDK alone runs every call, whatever became of the earlier ones.
         allowWritesAfterUntrusted: true,
+        onFailure: 'return',
+        repeatable: true,
         approval: interruption === 'approvals',
         ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
       },

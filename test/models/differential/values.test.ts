@@ -172,7 +172,7 @@ test.each([false, true])(
     const [alone, inCadre] = [makeAgent(), makeAgent()];
     await alone.agent.generate({ prompt: 'Pay.' });
     const rights = {
-      pay: { trusted: true },
+      pay: { trusted: true, onFailure: 'return' as const },
       book: { trusted: true, approval },
       mail: { trusted: true, approval },
     };

@@ -1,5 +1,5 @@
 import { decideCall } from '../../../src/models/gate/gate';
-import type { GateFacts } from '../../../src/models/gate/types';
+import type { EarlierCall, GateFacts } from '../../../src/models/gate/types';
 
 const WRITE: GateFacts = { kind: 'tool', name: 'pay', rights: {}, hasBegun: false };
 const READ = { rights: { effect: 'read' } } as const;
@@ -9,6 +9,15 @@ const PAGE = { untrusted: { cause: 'a page', origin: 'a page' } };
 const PAGE_IN_VOTE = { untrusted: { cause: undefined, origin: 'a page' } };
 const FULL = { count: { min: 1, max: 1, fits: false, missing: '' } };
 const UNMET = { count: { min: 0, max: Infinity, fits: true, missing: 'hotel (1 more call)' } };
+
+const SAME: EarlierCall = { name: 'pay', input: 'same', isWrite: true, outcome: 'done' };
+const OTHER: EarlierCall = { ...SAME, input: 'other' };
+const NO = { outcome: 'refused', isDenied: true } as const;
+
+/** Returns the facts of a write after the `calls` of earlier answers, and those of its own that it has `waited` for. */
+const after = (calls: EarlierCall[], waited: EarlierCall[] = [], more = {}) => ({
+  history: { isWrite: true, input: 'same', calls: [...calls, ...waited], waited, messageAt: 0, ...more },
+});
 
 /** A title, the facts that differ from {@link WRITE}, the verdict with its reason, and its terms. */
 type Row = [string, Partial<GateFacts>, string, object?];
@@ -49,6 +58,44 @@ const ROWS: Row[] = [
   ["a fork's read", { wasUsedBeforeFork: true, ...READ }, 'run'],
   ["a replacement's same write", { replaced: { hasResult: true }, approval: 'always' }, 'reuse replacement'],
   ["a replacement's other write", { replaced: { hasResult: false } }, 'ask replacement'],
+
+  ['an equal write', after([SAME]), 'reuse repeat'],
+  ['an equal write after a read', after([SAME, { ...OTHER, isWrite: false }]), 'reuse repeat'],
+  ['an equal write after another one', after([SAME, OTHER]), 'ask repeat', { asks: 'always', repeats: true }],
+  ['an equal write after a change of the workspace', after([SAME], [], { workspace: 'new' }), 'ask repeat'],
+  ['an equal write after its note', after([SAME, { ...SAME, isRepeat: true }]), 'ask repeat'],
+  [
+    'an equal write of unknown outcome',
+    after([{ ...SAME, outcome: 'failed', isUncertain: true }]),
+    'ask repeat',
+  ],
+  ['an equal write that is repeatable', { ...after([SAME]), rights: { repeatable: true } }, 'run'],
+  ['an equal write that began under an earlier release', { ...after([SAME]), hasBegun: true }, 'run'],
+  ['an equal read', after([SAME], [], { isWrite: false }), 'run'],
+  [
+    'an equal delegate that had open work',
+    { ...after([{ ...SAME, hasOpenWork: true }]), ...DELEGATE },
+    'run',
+  ],
+
+  ['a write after a failed one', after([], [{ ...OTHER, outcome: 'failed' }]), 'refuse earlierFailure'],
+  [
+    "a write after a delegate's open work",
+    after([], [{ ...OTHER, hasOpenWork: true }]),
+    'refuse earlierFailure',
+  ],
+  ['a write after a refused one', after([], [{ ...OTHER, ...NO }]), 'refuse earlierNo'],
+  [
+    'a write after a tolerated failure',
+    after([], [{ ...OTHER, outcome: 'failed', isTolerated: true }]),
+    'run',
+  ],
+  ['a write after a failure in an earlier answer', after([{ ...OTHER, outcome: 'failed' }]), 'run'],
+
+  ['an equal call after a no', after([{ ...SAME, ...NO }]), 'refuse no'],
+  ['the same after another write', after([{ ...SAME, ...NO }, OTHER]), 'run'],
+  ['the same after a message', after([{ ...SAME, ...NO }], [], { messageAt: 1 }), 'run'],
+  ["a call that was skipped after another call's no", after([{ ...SAME, ...NO, isSkipped: true }]), 'run'],
 
   [
     'a call whose approval a deployment has removed',
