@@ -244,9 +244,9 @@ const settle = (playing: Promise<unknown>) =>
     (error: unknown) => (JSON.stringify(error).includes('WorkIncomplete') ? 'fails' : String(error)),
   );
 
-test.each(CASES.map(([name, result, moves, agent]) => ({ name, result, moves, agent })))(
-  'a task with $name $result',
-  async ({ result, moves, agent }) => {
+test.each(CASES.map(([name, result, moves, agent]) => [name, result, moves, agent] as const))(
+  'a task with %s: it %s',
+  async (_name, result, moves, agent) => {
     const first = await settle(play(moves, agent));
     expect([first, questions.length]).toEqual(result === 'asks' ? ['completes', 1] : [result, 0]);
     if (result !== 'asks') return;
