@@ -13,6 +13,41 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'final check: a failed write fails the step',
+    file: 'src/models/rules/mark-open-writes.ts',
+    text: 'if (!isTolerated && leavesWorkOpen(',
+    replacement: 'if (isTolerated && leavesWorkOpen(',
+    test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
+  },
+  {
+    title: 'final check: only a clear yes replaces an open write',
+    file: 'src/models/rules/recovery-check.ts',
+    text: 'return isClearYes(await',
+    replacement: 'return Boolean(await',
+    test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
+  },
+  {
+    title: 'final check: a cut-off after a write fails the step',
+    file: 'src/models/rules/final-check.ts',
+    text: 'return hasWritten ? cutOff : undefined;',
+    replacement: 'return undefined;',
+    test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
+  },
+  {
+    title: 'final check: a handoff passes open writes on',
+    file: 'src/models/rules/handed-work.ts',
+    text: 'if (open.length === 0 && !hasConflicts)',
+    replacement: 'if (!hasConflicts)',
+    test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
+  },
+  {
+    title: 'final check: the open work of a delegate is open in its caller',
+    file: 'src/core/delegation/open-work.ts',
+    text: 'now.report?.unfinished === true ||',
+    replacement: 'false ||',
+    test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
+  },
+  {
     title: 'heartbeats: a lost one is sent again before the open call is paid twice',
     file: 'src/activities/attempt/is-undisturbed.ts',
     text: '> heartbeatIntervalOf(heartbeatTimeoutMs)',

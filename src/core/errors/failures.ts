@@ -168,7 +168,7 @@ export const FAILURES = {
   },
   WorkIncomplete: {
     retryable: false,
-    fix: "Run `cadre show ID` to see the model's calls. Describe the required work in the agent's instructions, raise `maxSteps`, or use another model. If a call has failed, correct its cause.",
+    fix: "Run `cadre show ID` to see the model's calls. Describe the required work in the agent's instructions, raise `maxSteps`, or use another model. If a call has failed, correct its cause, or give an optional tool `onFailure: 'return'` and a lookup `effect: 'read'`.",
   },
   WorkRejected: {
     retryable: false,
