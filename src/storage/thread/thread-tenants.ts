@@ -32,16 +32,19 @@ export class ThreadTenants {
     return (await this.record.read()) ?? this.readFromTurns();
   }
 
-  /** Returns true if the thread opens for `tenant`. Reads the turns only if few records do not answer. */
+  /** Returns true if the thread opens for `tenant`. Reads the turns only if no single record answers. */
   async opensFor(tenant: string): Promise<boolean> {
     const stored = await this.record.read();
     if (stored !== undefined) return opensFor(stored, tenant);
-    return (await this.readFromEnds()).includes(tenant) || opensFor(await this.readFromTurns(), tenant);
+    return (await this.readAnnounced())?.tenant === tenant || opensFor(await this.readFromTurns(), tenant);
   }
 
-  /** Takes few reads. Without a record, it has only the tenants of the first and the last message. */
-  async sample(): Promise<readonly string[]> {
-    return (await this.record.read()) ?? this.readFromEnds();
+  /** Takes two or three reads, for the list of `owner`. Without a record, it has only the tenant of the first message. */
+  async readQuickly(owner: string): Promise<readonly string[]> {
+    const [stored, announced] = await Promise.all([this.record.read(), this.announcement(owner).read()]);
+    return (
+      stored ?? listTenants([announced ?? (await new Claims(this.store, this.key).readFirst())?.request])
+    );
   }
 
   /** Stores the tenants of the turns, or `tenant` if they have none. Returns the value of the first write. */
@@ -58,22 +61,14 @@ export class ThreadTenants {
     return listTenants([announced, ...scopes]);
   }
 
-  private async readFromEnds(): Promise<string[]> {
-    const claims = new Claims(this.store, this.key);
-    const [announced, first, last] = await Promise.all([
-      this.readAnnounced(),
-      claims.readFirst(),
-      claims.readLast().then((id) => id && claims.read(id)),
-    ]);
-    return listTenants([announced, first?.request, last?.request]);
-  }
-
   /** An import has no turn with a scope, so only the announcement has its tenant. */
   private async readAnnounced(): Promise<Announcement | undefined> {
     const owner = await new Transcript(this.store, this.key).owner.read();
-    if (owner === undefined) return undefined;
-    const name = announcementOf(ownedThreadRecord(this.team, owner, this.key));
-    return new JsonRecord<Announcement>(this.store, name).read();
+    return owner === undefined ? undefined : this.announcement(owner).read();
+  }
+
+  private announcement(owner: string): JsonRecord<Announcement> {
+    return new JsonRecord(this.store, announcementOf(ownedThreadRecord(this.team, owner, this.key)));
   }
 }
 

@@ -108,7 +108,7 @@ async function selectTenant(
     return all.filter((_, index) => opens[index]);
   }
   if (allTenants) return all;
-  const found = await mapConcurrently(all, atOnce, ({ key }) => openTenants(client, key).sample());
+  const found = await mapConcurrently(all, atOnce, ({ key }) => openTenants(client, key).readQuickly(owner));
   if (new Set(found.flat()).size <= 1) return all;
   throw new CadreError(
     'InputInvalid',

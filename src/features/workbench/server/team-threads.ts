@@ -88,7 +88,7 @@ export class TeamThreads {
     return {
       ...summary,
       ...omitUndefined({ owner }),
-      tenants: await openTenants(this.client, key).sample(),
+      tenants: await openTenants(this.client, key).read(),
       open,
       jobs,
       questions: await this.questions(open[0], jobs),
