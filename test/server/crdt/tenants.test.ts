@@ -1,6 +1,6 @@
 // The knowledge of tenants on a real server. `causes.test.ts` has the causal order, and `test/released` has earlier tasks.
 import { z } from 'zod';
-import { type AgentContext, ApplicationFailure, defineTask } from '../../../src';
+import { type AgentContext, ApplicationFailure, defineAgent, defineTask } from '../../../src';
 import { checkUnmigratedNames } from '../../../src/cli/commands/doctor/knowledge';
 import { Replica } from '../../../src/knowledge';
 import { agent } from '../../support/agents';
@@ -18,7 +18,7 @@ const acts: Act[] = [];
 const play = async (input: unknown, context: AgentContext) =>
   (await acts[input as number]?.(context)) ?? null;
 const writer = agent('writer', play);
-const capped = agent('capped', play, { memory: { maxEntries: 2 } });
+const capped = defineAgent({ ...agent('capped', play), memory: { maxEntries: 2 } });
 const aggregator = agent('aggregator', (_input, { knowledge }) => knowledge.set('findings').values());
 const [work, hidden] = [true, false].map((sharesKnowledge) =>
   defineTask({

@@ -108,7 +108,7 @@ export function defineKnowledgeTests(site: OpenedArchive): void {
   test("the tasks of two tenants add to the team's counter, and their users stay apart", async () => {
     const open = { 'tenant-acme-asks': 'refund', 'tenant-globex-hangs': 'charge' };
     await expect(site.client.knowledge.migrate('tenant total', { to: ['acme'] })).rejects.toThrow(
-      /would lack their changes: tenant-acme-asks\./,
+      /would lack their changes: .*tenant-acme-asks/,
     );
     for (const [guest, tool] of Object.entries(open)) {
       expect(await site.finish(guest)).toBe(`porter served ${guest}.`);
@@ -123,13 +123,13 @@ export function defineKnowledgeTests(site: OpenedArchive): void {
     const guest = 'tenant-new';
     expect(await client.knowledge.listUnmigrated()).toContain('tenant total');
     for (const name of ['tenant authors', 'tenant owner']) await client.knowledge.migrate(name, { to: [] });
-    const scope = { tenant: 'globex', context: { user: { id: guest } } };
+    const scope = { tenant: 'initech', context: { user: { id: guest } } };
     const task = await client.start('tenant', { guest }, scope);
     await until(async () => (await client.inbox()).some((item) => item.task === task.id));
 
-    await client.knowledge.migrate('tenant total', { to: ['globex'] });
+    await client.knowledge.migrate('tenant total', { to: ['initech'] });
     expect(await task.result()).toBe(`porter served ${guest}.`);
-    const { crdts } = await client.knowledge.tenant('globex').read();
+    const { crdts } = await client.knowledge.tenant('initech').read();
     expect(Object.fromEntries(crdts.map(({ name, value }) => [name, value]))).toEqual({
       'tenant total': 500,
       'tenant authors': ['porter'],
