@@ -69,7 +69,7 @@ const routine = defineAgent({
 const lead = agent('lead', {
   agents: [
     booker,
-    clerk,
+    { agent: clerk, onFailure: 'return' },
     notary,
     typed,
     broken,
@@ -238,10 +238,10 @@ describe('the result of a delegate', () => {
   });
 
   test('has its report in the notice of a job', async () => {
-    scriptModels({ starter: ['clerk'], clerk: CUT_OFF });
+    scriptModels({ starter: ['clerk'], clerk: ['search', 'search'] });
     await (await cadre.client.thread('jobs', { agent: 'starter' }).send('Go.')).result();
     await until(() => lastRead()?.startsWith('[Notice') === true);
-    expect(splitReportLine(lastRead() ?? '')[1]).toBe(`\n[clerk ${CUT_OFF_END}`);
+    expect(splitReportLine(lastRead() ?? '')[1]).toBe('\n[clerk stopped at its step limit. search: 2 done.]');
   });
 });
 

@@ -53,7 +53,7 @@ const desk = modelAgent({
   description: 'Books hotels',
   model: 'openai/gpt-6-luna',
   instructions: 'Book.',
-  tools: { hotel: { description: 'Books', input, trusted: true, run: book } },
+  tools: { hotel: { description: 'Books', input, trusted: true, onFailure: 'return', run: book } },
 });
 const trip = defineTask({
   name: 'trip',

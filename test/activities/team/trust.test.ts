@@ -70,7 +70,7 @@ test.each([
   ['a team', defineTeam({ cadre: 'shop', ...partsOf() })],
   ['plain agents', partsOf()],
 ])(
-  'with %s in TestCadre, the question expires as a refusal',
+  'with %s in TestCadre, the question expires, and the missing refund fails the task',
   async (_name, team) => {
     const cadre = await TestCadre.create(team);
     try {
@@ -79,7 +79,9 @@ test.each([
         question: QUESTION,
         about: { tool: 'refund', input: { id: 7 }, untrusted: 'the result of the tool order' },
       });
-      expect(await task.result()).toContain('no person approved it within 24 hours');
+      await expect(task.result()).rejects.toThrow(
+        /refund did not complete: .*no person approved it within 24 hours/,
+      );
       expect(refunds).toEqual([]);
     } finally {
       await cadre.close();

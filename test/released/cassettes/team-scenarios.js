@@ -67,7 +67,10 @@ const TEAM_SCENARIOS = {
   'delegate whose write fails': {
     since,
     replies: [[CLERK], [SEND], 'Sent.'],
-    run: (kit) => callClerk(kit, { tools: { send: { ...send, run: fail } } }),
+    run(kit) {
+      const agent = kit.define({ name: 'clerk', input: order, tools: { send: { ...send, run: fail } } });
+      return callDesk(kit, { agents: [{ agent, onFailure: 'return' }] });
+    },
   },
   'delegate whose write is refused': {
     since,

@@ -148,7 +148,10 @@ const agents = [
     agents: [undoable('parallel')],
   }),
   withOwnCall(named('wrapped', { agents: [undoable('wrapped')] })),
-  named('shop', { agents: [undoable('shop')], tools: { bookRoom: booking('shop', { trusted: true }) } }),
+  named('shop', {
+    agents: [undoable('shop')],
+    tools: { bookRoom: booking('shop', { trusted: true, onFailure: 'return' }) },
+  }),
   named('careful', { tools: { book: booking('careful', { approval: true }), plain: booking('careful') } }),
   named('shown', { model: 'anthropic/claude-haiku-5-5', instructions: LONG_INSTRUCTIONS }),
   rowAgent,
