@@ -507,6 +507,7 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+<<<<<<< Updated upstream
     title: 'MCP: a session never passes to another task, thread or tenant',
     file: 'src/models/mcp/session-lease.ts',
     text: 'if (next.owner !== this.owner) return false;',
@@ -531,6 +532,75 @@ const ACCESS = [
     test: {
       file: 'test/models/mcp/mcp-sessions.test.ts',
       title: 'a step that waits for an approval keeps its session from a parallel step',
+=======
+    title: 'tenants: each has its own boundary',
+    file: 'src/core/task/tenant-boundary.ts',
+    text: 'return tenant ?? TEAM_BOUNDARY;',
+    replacement: 'return TEAM_BOUNDARY;',
+    test: {
+      file: 'test/server/tenants/two-tenants.test.ts',
+      title: 'a tenant does not reach the data of another: $what',
+    },
+  },
+  {
+    title: 'tenants: a thread opens only for its tenant',
+    file: 'src/features/thread/client/thread-access.ts',
+    text: 'if (!opens)',
+    replacement: 'if (false)',
+    test: {
+      file: 'test/server/tenants/threads.test.ts',
+      title: 'the first message with a tenant sets it, and a message without one inherits it',
+    },
+  },
+  {
+    title: 'tenants: a list of threads needs one if the owner has several',
+    file: 'src/features/thread/client/list-threads.ts',
+    text: '.size <= 1',
+    replacement: '.size <= 9',
+    test: {
+      file: 'test/server/tenants/threads.test.ts',
+      title: 'a list needs a tenant only if the owner has several',
+    },
+  },
+  {
+    title: 'ids: a generated id has no input',
+    file: 'src/assembly/cadre-client.ts',
+    text: "? 'name' : 'opaque'",
+    replacement: "? 'slug' : 'opaque'",
+    test: {
+      file: 'test/client/client.test.ts',
+      title: 'contains no input, unless the client asks for slugs',
+    },
+  },
+  {
+    title: 'secret files: the file tools refuse them',
+    file: 'src/models/tools/file-tools.ts',
+    text: 'if (secret === undefined) return;',
+    replacement: 'return;',
+    test: {
+      file: 'test/storage/folder/secret-files.test.ts',
+      title: 'the file tools neither read nor replace a secret file, and say so',
+    },
+  },
+  {
+    title: 'secret files: an upload leaves them out',
+    file: 'src/storage/folder/store-folder.ts',
+    text: '|| rules.keepsByName(one)',
+    replacement: '|| true',
+    test: {
+      file: 'test/storage/folder/secret-files.test.ts',
+      title: 'an upload leaves out secret files, and tells the user and the model',
+    },
+  },
+  {
+    title: 'the default data folder is private',
+    file: 'src/storage/folders.ts',
+    text: 'makePrivate(path);',
+    replacement: 'void path;',
+    test: {
+      file: 'test/storage/private-data-folder.test.ts',
+      title: 'only its owner can read the default data folder: %s',
+>>>>>>> Stashed changes
     },
   },
   {
