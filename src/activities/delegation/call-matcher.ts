@@ -9,6 +9,8 @@ import { strictJson } from '../../core/values/strict-json';
 import type { Step } from '../../core/task/plan';
 import { type AgentLike, checkAgents, makeStep } from '../tasks/step';
 import type { HandoffOptions, VoteCallOptions, MapOptions } from './call';
+import { ADDRESSES_MAXIMUM, type Provenance } from '../../core/task/author';
+import { findAddresses, hashAddress } from '../../util/web-addresses';
 import { digest } from '../../util/digest';
 import type { Task } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
@@ -32,8 +34,11 @@ const OWN_ID = /^[A-Za-z0-9][\w-]{0,62}$/;
 export class CallMatcher {
   /** New calls, with their whole inputs. */
   readonly added: Step[] = [];
+  /** The input of the caller's task, if the caller is its function and no model has written it. */
+  taskInput: unknown;
   /** Number of results that the caller has received. */
   private results = 0;
+  private taskAddresses: ReadonlySet<string> | undefined;
   private readonly ids: Set<string>;
   private readonly numbers = new Map<string, number>();
   /** Recorded calls that the caller has not repeated yet, by key. */
@@ -103,6 +108,7 @@ export class CallMatcher {
       followsWork,
       isAnswer,
       showsActivity,
+      provenance,
       ...options
     } = all;
     const placed = this.findAt(place);
@@ -136,6 +142,7 @@ export class CallMatcher {
           followsWork,
           isAnswer,
           showsActivity,
+          provenance: provenance ?? this.vouchForAddresses(input, trusted),
         }),
         ...continued,
       },
@@ -178,6 +185,17 @@ export class CallMatcher {
   /** Returns `CallOrigin.untrusted` for a new call. `trusted: false` names the caller, if it has no other untrusted step. */
   private findUntrusted(trusted: boolean | undefined): string | undefined {
     return trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
+  }
+
+  /** Names the web addresses of an untrusted input that are from the task's input. See `known-addresses.ts`. */
+  private vouchForAddresses(input: unknown, trusted: boolean | undefined): Provenance | undefined {
+    if (this.taskInput === undefined || this.findUntrusted(trusted) === undefined) return undefined;
+    const given = (this.taskAddresses ??= new Set(findAddresses(this.taskInput)));
+    const addresses =
+      given.size === 0 ? [] : [...new Set(findAddresses(input))].filter((one) => given.has(one));
+    return addresses.length === 0
+      ? undefined
+      : { addresses: addresses.slice(0, ADDRESSES_MAXIMUM).map(hashAddress) };
   }
 
   private take(record: CallRecord): MatchedCall {

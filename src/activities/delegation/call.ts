@@ -11,6 +11,7 @@ import type {
 import type { Stored } from '../../core/values/stored';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { MapResult } from '../../core/delegation/mapped-rows';
+import type { Provenance } from '../../core/task/author';
 import type { CallTally } from '../../core/delegation/call-tally';
 
 interface Trust {
@@ -45,6 +46,7 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly followsWork?: true;
   readonly isAnswer?: true;
   readonly showsActivity?: true;
+  readonly provenance?: Provenance;
 };
 
 /** Options of a call of several agents, which vote. */

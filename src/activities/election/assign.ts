@@ -22,13 +22,15 @@ export function assignActivity(
 ): LeaderActivity<AssignRequest, AssignOutcome> {
   return leaderActivity(dependencies, 'name another agent', async (request: AssignRequest, leaderAgents) => {
     if (!leaderAgents.has('assigner')) return assignBySkills(request, dependencies);
-    const { gated = [], workload: _inRoster, ...shown } = request;
+    const { gated = [], workload: _inRoster, isFailureTrusted, ...shown } = request;
     // Cassettes compare the whole roster, so the gated agents stay in it.
     const roster = await leaderAgents.readRoster();
     // Recorded calls of a model have the failure in their key.
     const failure = omitErrorFields(request.failure);
     const role = makeAssignerRole(request, roster);
-    const { output } = await leaderAgents.ask('assigner', { ...shown, failure, roster }, role);
+    const origins = new Map(isFailureTrusted ? [] : [['failure', `agent ${request.tried.at(-1)}`]]);
+    const input = { ...shown, failure, roster };
+    const { output } = await leaderAgents.ask('assigner', input, role, { origins });
     const choice = role.read(output);
     const needsApproval = gated.some((agent) => agent === choice.agent);
     return withPolicy(needsApproval ? mostSkilled(request, roster.agents) : choice, dependencies);

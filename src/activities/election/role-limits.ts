@@ -6,7 +6,7 @@ import { warnOnce } from '../../util/warn-of-options';
 import type { Ask } from '../questions/ask';
 import type { AnyAgent } from '../define-agent';
 import type { CallAgent } from '../delegation/call';
-import { isModelAgent, listStepOnlyTools, listWriteTools } from '../definition/model-agent-mark';
+import { isModelAgent, listStepOnlyTools } from '../definition/model-agent-mark';
 
 const ADVICE = "Do that work in a step before the vote, and put its result into the vote's input";
 
@@ -28,17 +28,6 @@ export function warnOfLimitedVoters(steps: readonly Step[], team: ReadonlyMap<st
 
 export function warnOfLimitedLeaderAgent(agent: AnyAgent): void {
   warnIfLimited('leader agent', agent, 'Do that work in a step of the plan');
-}
-
-/** Warns once if an arbiter or an aggregator, or the fallback of one, can write after the outputs of others. */
-export function warnOfUnguardedWrites(agent: AnyAgent): void {
-  const stepOnly = listStepOnlyTools(agent);
-  const writes = listWriteTools(agent).filter((name) => !stepOnly.includes(name));
-  if (writes.length === 0) return;
-  warnOnce(
-    `The leader agent "${agent.name}" reads the outputs of other agents and cannot ask a person, so ${writes.map((name) => `"${name}"`).join(', ')} can write after untrusted text. Do that work in a step of the plan, or set \`effect: 'read'\` or \`allowWritesAfterUntrusted: true\` on a harmless tool`,
-    'CADRE_ROLE_LIMIT',
-  );
 }
 
 function warnIfLimited(role: string, agent: AnyAgent, advice: string): void {

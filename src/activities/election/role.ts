@@ -16,10 +16,10 @@ export interface Role<Result = unknown> {
   readonly read: (output: unknown) => Result;
 }
 
-/** The untrusted outputs in the input of an arbiter or an aggregator. A model's default prompt marks them. */
+/** The untrusted texts in the input of a leader agent. Its model's writes are refused after them. */
 export interface UntrustedOutputs {
-  /** The field of the input that has all outputs. */
-  readonly field: string;
+  /** The field of the input that has all outputs, which a default prompt marks. Absent for a failure, which gets no marks. */
+  readonly field?: string;
   /** The origin of each untrusted output, by its key in that field. */
   readonly origins: ReadonlyMap<string, string>;
 }

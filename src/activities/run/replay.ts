@@ -40,6 +40,7 @@ export async function replay(
   const parse = past.called && past.calls.length === 0 ? checkedTaskInput : parseAgain;
   const input = past.parses ? await parse(task, given) : given;
   if (past.called && past.calls.length === 0) checkCalledKey(task, input, past);
+  if ((past.called ?? past).untrusted === undefined) running.matcher.taskInput = given;
   await running.start((context) => run(input, { ...context, ...scopeFields(past) }));
   const open = new Map(past.calls.filter(({ spare }) => !spare).map((record) => [record.id, record]));
   for (const { step, at } of past.delivered) {

@@ -9,6 +9,7 @@ import { type TaskState, approvalOf, policyOf, stepState, pivotPassed } from '..
 import { finalFailure, triedAgents } from './step-failure';
 import { canContinue, duePivot } from '../delegation/call-results';
 import { callersOf } from '../delegation/call-tree';
+import { isTrusted } from '../task/find-authors';
 import { listGatedAgents } from '../task/gated-agents';
 
 export type StepAction = { readonly step: Step } & (
@@ -107,6 +108,7 @@ export function assignRequest(state: TaskState, step: AgentStep, failure: Failur
     failure,
     ...(skills.length === 0 ? {} : { skills }),
     ...(gated.length === 0 ? {} : { gated }),
+    ...(isTrusted(state, step, true) && step.call?.untrusted === undefined && { isFailureTrusted: true }),
   };
 }
 

@@ -6,8 +6,19 @@ export interface UntrustedAuthor {
   readonly agent?: string;
 }
 
+/** The facts about a call's input that only its caller knows. Histories store them, so only add fields. */
+export interface Provenance {
+  /** Present if the only untrusted texts behind the input are results of agents in code with `compensate`. */
+  readonly onlyReceipts?: true;
+  /** The hashes of the web addresses in the input that no model has written first. */
+  readonly addresses?: readonly string[];
+}
+
+/** Each call has its addresses in the task's state, so they must be few. */
+export const ADDRESSES_MAXIMUM = 30;
+
 /** The authors of a step's input. They are not part of what a person approves. */
-export interface InputAuthors {
+export interface InputAuthors extends Provenance {
   /** Present if a model has written the input to tell the agent what to do. */
   readonly isRequest?: true;
   /** The steps whose outputs in the input are trusted. */

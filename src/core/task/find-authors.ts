@@ -71,6 +71,7 @@ export function findInputAuthors(state: TaskState, step: Step): InputAuthors | u
   const trustedSteps = listTrustedSteps(state, needs);
   const [first] = listUntrustedSteps(inputSteps(inputs), { trustedSteps });
   const authors: InputAuthors = {
+    ...step.call?.provenance,
     ...(first !== undefined && isRequest(state, step) && { isRequest: true }),
     ...(trustedSteps.length > 0 && { trustedSteps }),
     ...omitUndefined({

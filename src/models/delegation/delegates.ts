@@ -38,8 +38,9 @@ export interface Delegate extends Pick<AgentCallOptions, 'approval' | 'policy' |
    */
   readonly background?: boolean;
   /**
-   * Lets the model start this job without a question after it has read untrusted text. If all jobs of the agent have it,
-   * the model may also cancel them. Needs `background`. Default false.
+   * Lets the model call this task or agent in code, or start this job, without a question after it has read untrusted
+   * text. If all jobs of the agent have it, the model may also cancel them. The write tools of a model agent need their
+   * own setting. Default false.
    */
   readonly allowWritesAfterUntrusted?: boolean;
 }
@@ -153,10 +154,10 @@ function readDelegate(name: string, field: string, given: unknown): Delegate {
   const { onFailure = 'fail', background = false, allowWritesAfterUntrusted: isExempt } = given;
   if (typeof background !== 'boolean')
     throw invalid(name, `${field}.background`, 'true or false', background);
-  if (isExempt !== undefined && (!background || typeof isExempt !== 'boolean')) {
-    const expected = background
-      ? 'true or false'
-      : 'left out without `background`: set it on the tools that write';
+  if (isExempt !== undefined && typeof isExempt !== 'boolean')
+    throw invalid(name, `${field}.allowWritesAfterUntrusted`, 'true or false', isExempt);
+  if (isExempt !== undefined && !background && isModelAgent(agent)) {
+    const expected = 'left out for a model agent without `background`: set it on the tools that write';
     throw invalid(name, `${field}.allowWritesAfterUntrusted`, expected, isExempt);
   }
   const { repeatable = false } = given;

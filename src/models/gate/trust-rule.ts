@@ -2,9 +2,18 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { isRestrictedWrite } from '../tools/trust';
 import type { Rule } from './types';
 
-/** After untrusted text, a write asks a person. It is refused if its agent cannot ask, as in a vote or an undo. */
+/**
+ * After untrusted text, a write asks a person. It is refused if its agent cannot ask, as in a vote or an undo. A call of a
+ * task or of an agent in code is a write, also as a handoff.
+ */
 export const applyTrust: Rule = ({ kind, name, rights, approval, hasBegun, untrusted }) => {
-  if (kind !== 'tool' || untrusted === undefined || !isRestrictedWrite(rights)) return undefined;
+  if (untrusted === undefined || !isRestrictedWrite(rights)) return undefined;
+  if (kind !== 'tool') {
+    const { delegateCause: cause } = untrusted;
+    // The task asks for a delegate's own approval.
+    if (cause === undefined || hasBegun || approval !== undefined) return undefined;
+    return { kind: 'ask', reason: 'trust', terms: { asks: 'always', cause } };
+  }
   const { origin } = untrusted;
   // A tool that always asks keeps its ordinary question.
   const cause = approval === 'always' ? undefined : untrusted.cause;

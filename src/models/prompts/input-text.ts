@@ -38,8 +38,7 @@ export function formatInput(
   }
   const steps = listUntrustedSteps(inputFrom, authors);
   if (steps.length > 0) return [labelInput(untrusted(describeOrigin(steps), toText(input)))];
-  const hasOutputs = untrustedOutputs !== undefined && untrustedOutputs.origins.size > 0;
-  return [labelInput(hasOutputs ? markOutputs(input, untrustedOutputs) : toText(input))];
+  return [labelInput(untrustedOutputs ? markOutputs(input, untrustedOutputs) : toText(input))];
 }
 
 function labelInput(input: string): string {
@@ -48,6 +47,7 @@ function labelInput(input: string): string {
 
 /** Returns the input of a leader agent as JSON, with marks around each untrusted output. */
 function markOutputs(input: unknown, { field, origins }: UntrustedOutputs): string {
+  if (field === undefined || origins.size === 0) return toText(input);
   const outputs = isRecord(input) ? input[field] : undefined;
   // The agent's schema has transformed the input, so the outputs may be anywhere.
   if (!isRecord(input) || !hasKeys(outputs, [...origins.keys()]))

@@ -25,7 +25,7 @@ import { fixedWording } from '../../util/wording';
 export interface FetchToolOptions {
   /**
    * Hosts that the tool can reach, at any port. Use `example.com`, or `*.example.com` for all subdomains.
-   * Default: all.
+   * Default: all. After untrusted text, an address that a model has written then asks a person.
    */
   readonly allow?: readonly string[];
   /**

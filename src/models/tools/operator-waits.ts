@@ -1,11 +1,13 @@
 /**
- * Finds the tools that can wait for an operator under the trust rule, for `cadre dev` and `cadre doctor`. It reads only
+ * Finds the tools and delegates that can wait for an operator under the trust rule, for `cadre dev` and `cadre doctor`. It reads only
  * the agents' options, so it misses untrusted text that code passes in: inputs from `run`, prompts and imports.
  */
 import type { AnyAgent } from '../../activities/define-agent';
 import { readChecked } from '../act';
 import { isAgent } from '../delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from './declared-tools';
+import { describeRights, returnsReceipt } from '../delegation/code-delegates';
+import { reachesAnyHost } from './known-addresses';
 import { listOwnRules } from './plan-call';
 import { isRestrictedWrite } from './trust';
 
@@ -16,32 +18,62 @@ export interface OperatorWaitWarning {
 }
 
 /** An origin of untrusted text. `option`: the place of its `trusted`, if it has one. */
-type Source = Pick<DeclaredTool, 'name' | 'option'>;
+interface Source extends Pick<DeclaredTool, 'name' | 'option'> {
+  /** True if it has only the results of agents in code with `compensate`. */
+  readonly isReceipt?: boolean;
+}
 
+const ONLY_READS = "If an agent in code changes nothing, set `effect: 'read'` on it.";
+const LIMIT_HOSTS =
+  'Only an address that a model has written asks. To avoid that, list the hosts in `allow`.';
 const LET_USER_ANSWER =
   "To let a chat's user answer instead, return `approver` and `approvesAfterUntrusted: true` from `authorize`.";
 
-/** Returns one warning per agent with such tools. `agents`: the whole team, with its delegates. */
+/** Returns the warnings of each agent: for its write tools, its delegates and its `fetchTool`. `agents`: the whole team, with its delegates. */
 export function findOperatorWaits(agents: readonly AnyAgent[]): OperatorWaitWarning[] {
   const sources = findSources(agents);
   const waits = agents.flatMap((agent) => {
     const read = sources.get(agent.name) ?? [];
-    const writes = listDeclaredTools(agent).filter(asksOperator);
-    return read.length > 0 && writes.length > 0 ? [{ agent, read, writes }] : [];
+    const tools = listDeclaredTools(agent);
+    const delegates = listWritingDelegates(agent, agents);
+    const fetches = tools.filter((tool) => reachesAnyHost(tool.rights) && !alwaysAsks(tool));
+    const groups = [
+      { read, calls: tools.filter(asksOperator), fixes: [] },
+      { read: read.filter(({ isReceipt }) => !isReceipt), calls: delegates, fixes: [ONLY_READS] },
+      { read, calls: fetches.map(({ name }) => ({ name, option: undefined })), fixes: [LIMIT_HOSTS] },
+    ];
+    return groups.flatMap((group) =>
+      group.read.length > 0 && group.calls.length > 0 ? [{ agent, ...group }] : [],
+    );
   });
-  return waits.map(({ agent, read, writes }, index) => ({
-    message: `${agent.name}: ${joinNames(writes)} can wait for an operator after untrusted text from ${joinNames(read)}`,
+  return waits.map(({ agent, read, calls, fixes }, index) => ({
+    message: `${agent.name}: ${joinNames(calls)} can wait for an operator after untrusted text from ${joinNames(read)}`,
     fix: [
       ...suggest(read, 'If the text is only your own data, set `trusted: true`'),
-      ...suggest(writes, 'If a call is harmless with any input, set `allowWritesAfterUntrusted: true`'),
+      ...fixes,
+      ...suggest(calls, 'If a call is harmless with any input, set `allowWritesAfterUntrusted: true`'),
       ...(index === waits.length - 1 ? [LET_USER_ANSWER] : []),
     ].join('\n'),
   }));
 }
 
+/** Returns the tasks and the agents in code whose calls are writes. A job is listed as a tool. */
+function listWritingDelegates(caller: AnyAgent, team: readonly AnyAgent[]): Source[] {
+  return [...(readChecked(caller)?.delegates ?? [])].flatMap(([name, entry]) => {
+    const agent = entry.isNamed ? team.find((one) => one.name === entry.agent.name) : entry.agent;
+    if (agent === undefined || entry.background || entry.approval) return [];
+    const option = entry.isHandoff ? undefined : `the entry of ${name} in \`agents\``;
+    return isRestrictedWrite(describeRights({ ...entry, agent })) ? [{ name, option }] : [];
+  });
+}
+
+function asksOperator(tool: DeclaredTool): boolean {
+  return !tool.isRunByProvider && isRestrictedWrite(tool.rights) && !alwaysAsks(tool);
+}
+
 /** A tool that always asks keeps its ordinary question, which the user of a chat may answer. */
-function asksOperator({ rights, approval, isRunByProvider }: DeclaredTool): boolean {
-  return !isRunByProvider && isRestrictedWrite(rights) && !listOwnRules(rights, approval).includes(true);
+function alwaysAsks({ rights, approval }: DeclaredTool): boolean {
+  return listOwnRules(rights, approval).includes(true);
 }
 
 /** Returns the sources by the name of the agent. A caller passes untrusted text on to its delegates and jobs. */
@@ -54,8 +86,13 @@ function findSources(agents: readonly AnyAgent[]): Map<string, Source[]> {
         const name = `its caller ${caller.name}`;
         const known = isNamed || isAgent(agent) ? sources.get(agent.name) : undefined;
         const isInputTrusted = trusted ?? sources.get(caller.name)?.length === 0;
-        if (isInputTrusted || known === undefined || known.some((source) => source.name === name)) continue;
-        known.push({ name, option: isHandoff ? undefined : `its entry in \`agents\` of ${caller.name}` });
+        if (isInputTrusted || known === undefined) continue;
+        const isReceipt =
+          trusted === undefined && sources.get(caller.name)?.every((one) => one.isReceipt) === true;
+        const index = known.findIndex((source) => source.name === name);
+        if (index >= 0 && (isReceipt || !known[index]?.isReceipt)) continue;
+        const option = isHandoff ? undefined : `its entry in \`agents\` of ${caller.name}`;
+        known[index < 0 ? known.length : index] = { name, option, isReceipt };
         hasGrown = true;
       }
     }
@@ -73,7 +110,11 @@ function listOwnSources(agent: AnyAgent, team: readonly AnyAgent[]): Source[] {
       if (!isAgent(called)) return [{ name: `the task ${called.name}`, option: undefined }];
       return listAnswering(called, team)
         .filter(({ resolvedPolicy }) => !resolvedPolicy.trusted)
-        .map(({ name }) => ({ name: `the agent ${name}`, option: `the agent ${name}` }));
+        .map((one) => ({
+          name: `the agent ${one.name}`,
+          option: `the agent ${one.name}`,
+          isReceipt: returnsReceipt(one),
+        }));
     });
   const board = readChecked(agent)?.definition.board ? [{ name: 'the board', option: undefined }] : [];
   return [...tools, ...board, ...new Map(delegates.map((source) => [source.name, source])).values()];

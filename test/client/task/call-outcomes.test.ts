@@ -59,7 +59,7 @@ interface Shape {
 async function readAll(shape: Shape): Promise<Record<string, unknown>> {
   const store = new FileArtifactStore(folder.path);
   const sources = listWorkOfTask(state);
-  const step = { agent: 'clerk', action: sources[0]?.action ?? '' };
+  const step = { step: 'clerk', agent: 'clerk', action: sources[0]?.action ?? '' };
   const use = { id: 'wire-1', asker: 'wire-1', first: 1, exclusive: true, asks: shape.asks };
   const entry = { call: '000000-a', kind: 'tool', name: 'wire', try: 1, by: 'a', use } as CallEntry;
   const journal = new CallJournal(store, step.action, step.agent);

@@ -1,7 +1,7 @@
 // The warnings of `cadre dev` and `cadre doctor` about tools that can wait for an operator.
 import { ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
-import { defineTeam, modelAgent } from '../../../src';
+import { defineAgent, defineTeam, fetchTool, modelAgent } from '../../../src';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { resolveConfig } from '../../../src/assembly/config';
 import { findOperatorWaits } from '../../../src/models/tools/operator-waits';
@@ -15,6 +15,10 @@ const worker = modelAgent({ ...common, name: 'worker' });
 const payer = modelAgent({ ...common, name: 'payer', trusted: true, tools: { pay } });
 const back = modelAgent({ ...common, name: 'back', trusted: true, handoffs: ['front', worker] });
 const front = modelAgent({ ...common, name: 'front', trusted: true, handoffs: [back] });
+const code = { description: 'For tests', input: z.object({}), output: z.string(), act: () => 'ok' };
+const booker = (name: string) => defineAgent({ ...code, name, compensate: () => undefined });
+const [flight, hotel] = [booker('flight'), booker('hotel')];
+const booking = modelAgent({ ...common, name: 'booking', trusted: true, agents: [hotel] });
 const url = 'http://127.0.0.1:1/mcp';
 
 const makeAgent = (options: object): AnyAgent => modelAgent({ ...common, name: 'desk', ...options });
@@ -32,6 +36,13 @@ test.each<[string, object]>([
     'has only exempt jobs',
     { agents: [{ agent: worker, background: true, allowWritesAfterUntrusted: true }] },
   ],
+  ['reads only receipts', { agents: [flight, booking] }],
+  [
+    'has a harmless delegate',
+    { tools: { find }, agents: [{ agent: flight, allowWritesAfterUntrusted: true }] },
+  ],
+  ['has a delegate that reads', { agents: [defineAgent({ ...code, name: 'look', effect: 'read' })] }],
+  ['fetches from listed hosts', { tools: { fetch: fetchTool({ allow: ['example.com'] }) } }],
   ['only posts notes', { tools: { find }, board: true }],
   ['has a workspace without a network', { workspace: true }],
 ])('an agent that %s causes no warning', (_what, options) => {
@@ -63,6 +74,15 @@ test.each<[string, string, object, string[]]>([
     { mcp: { git: { url, tools: { log: { effect: 'read' }, push: {} } } } },
     ['Untrusted: true` on mcp.git.tools.push.'],
   ],
+  [
+    'desk: flight',
+    'find',
+    { tools: { find }, agents: [flight] },
+    ['the entry of flight', "`effect: 'read'`"],
+  ],
+  ['desk: transfer_to_flight', 'find', { tools: { find }, handoffs: [flight] }, ["`effect: 'read'`"]],
+  ['booking: hotel', 'its caller desk', { tools: { find }, agents: [booking] }, ['the entry of hotel']],
+  ['desk: fetch', 'fetch', { tools: { fetch: fetchTool() } }, ['list the hosts in `allow`']],
   ['desk: git_*', 'git_*', { mcp: { git: { url, tools: 'all' } } }, ["in place of 'all'"]],
   ['desk: pay', 'the board', { tools: { pay }, board: true }, ['on tools.pay.']],
   ['desk: forget', 'find', { tools: { find }, memory: { per: 'user' } }, ['on tools.find.']],

@@ -506,13 +506,13 @@ export const PATHS = {
     speaker: runs(goal(TEXT, { planner: [PROBE, planOf(GO)] })),
   },
   'an assigner': {
-    guard: limit('an assigner reads a failure without marks', assigned(scraper)),
+    guard: { ...assigned(scraper), expected: { write: 'refused' } },
     trusted: assigned(router),
     speaker: NO_WORDS,
   },
   "an arbiter's ballots": {
-    // A leader agent cannot ask, so the marks do not restrict its writes.
-    guard: sees({ write: 'ran', text: 'marked' }, arbitrated([team.hiredYes, team.hiredNo])),
+    // A leader agent cannot ask.
+    guard: sees({ write: 'refused', text: 'marked' }, arbitrated([team.hiredYes, team.hiredNo])),
     trusted: runs(arbitrated([team.ownYes, team.ownNo])),
     speaker: NO_WORDS,
   },
@@ -528,7 +528,7 @@ export const PATHS = {
   },
   'an aggregator': {
     guard: sees(
-      { write: 'ran', text: 'marked' },
+      { write: 'refused', text: 'marked' },
       inPlan({ reader: [TEXT], aggregator: [PROBE] }, [step('first', 'reader')]),
     ),
     trusted: runs(inPlan({ desk: [TEXT], aggregator: [PROBE] }, [step('first', 'desk')])),

@@ -200,8 +200,11 @@ function nextState(
     usage: Object.fromEntries(usage),
     steps: before.steps + Object.values(task.steps).filter(({ kind }) => kind !== 'waiting').length,
     ...omitUndefined({
-      untrusted: before.untrusted ?? report.untrusted,
-      untrustedOrigin: before.untrustedOrigin ?? report.untrustedOrigin,
+      untrusted: before.untrusted === true || (report.untrusted ?? before.untrusted),
+      untrustedOrigin:
+        before.untrusted === 'receipts' && report.untrusted === true
+          ? report.untrustedOrigin
+          : (before.untrustedOrigin ?? report.untrustedOrigin),
       handoff,
       workspace: isChanged ? { version, turn } : before.workspace,
       delegates: keepsWork(report.outcome) ? addHistories(before, turn, task) : before.delegates,

@@ -75,11 +75,11 @@ export async function rewind(
   );
   if (await hasChangedFiles(artifacts, state.workspace?.version, restored.workspace?.version))
     news.undone.push(UNDONE_FILES);
-  const isUntrusted = before.untrusted ?? replaced.find((entry) => entry.untrusted)?.untrusted;
+  const isUntrusted = replaced.find((entry) => entry.untrusted)?.untrusted ?? before.untrusted;
   const wantsUndo = sent.undo !== undefined || restored.undoing !== undefined;
   const isTooLate = toUndo.some((entry) => expired.includes(entry.turn) && !entry.messages[0]?.imported);
   const shown = withoutHiddenResults(news, agent, dependencies.agents);
-  const note = formatNote(shown, { wantsUndo, isTooLate, isUntrusted: isUntrusted === true });
+  const note = formatNote(shown, { wantsUndo, isTooLate, isUntrusted: isUntrusted !== undefined });
   const writes = await listReplacedWrites(replaced, Object.keys(informed.undoing ?? {}), dependencies);
   const replacedWrites = writes.length === 0 ? undefined : writes;
   if (note === undefined) return { state, ...omitUndefined({ after, keptNotices, replacedWrites }) };
