@@ -87,18 +87,6 @@ export function listStepOnlyTools(agent: object): readonly string[] {
   return (agent as { [STEP_ONLY_TOOLS]?: readonly string[] })[STEP_ONLY_TOOLS] ?? [];
 }
 
-const WRITE_TOOLS = Symbol.for('cadre.write-tools');
-
-/** `list` runs only on demand, since it needs the complete agent. */
-export function markWriteTools<Agent extends object>(agent: Agent, list: () => readonly string[]): Agent {
-  return { ...agent, [WRITE_TOOLS]: list };
-}
-
-/** Returns the tools of a model agent to which the trust rule applies. */
-export function listWriteTools(agent: object): readonly string[] {
-  return (agent as { [WRITE_TOOLS]?: () => readonly string[] })[WRITE_TOOLS]?.() ?? [];
-}
-
 const GATED_AGENTS = Symbol.for('cadre.gated-agents');
 
 export function markGatedAgents<Agent extends object>(agent: Agent, names: readonly string[]): Agent {

@@ -3,17 +3,15 @@ import type { Terms } from '../gate/types';
 import type { ToolSlot } from '../loop/open-step';
 import { addRepeatNote, approveAfterUntrusted, approveCall } from '../tools/tool-approval';
 import type { ToolRun } from '../tools/tool-run';
+import type { Call } from '../../activities/calls/call';
 import type { Ask } from '../../activities/questions/ask';
 import { classifyCall } from '../../core/delegation/classify-call';
 import type { Decision } from '../../core/event-log/decision';
 
-/** Throws the error for the model unless the person says yes. */
-export async function approveDelegate(
-  run: ToolRun,
-  slot: ToolSlot,
-  { cause, repeats }: Terms,
-): Promise<void> {
+/** Throws the error for the model unless the person says yes. The terms of an earlier attempt replace `terms`. */
+export async function approveDelegate(run: ToolRun, slot: ToolSlot, terms: Terms): Promise<void> {
   const { toolName: tool, toolCallId } = slot.call;
+  const { cause, repeats } = await recordTerms(run, slot, terms);
   const number = run.countCallsUpTo(slot);
   const named: Ask = (question) =>
     run.context.ask({ ...question, name: `${tool}-${number}.${question.name}` });
@@ -36,4 +34,20 @@ export async function approveDelegate(
   run.log.noteOutcome(toolCallId, classifyCall({ result: { refusal, decisions } }));
   run.noteIncomplete({ name: tool, slot, reason: refusal, mayHaveEffect: false, isRefused: true });
   throw new Error(refusal);
+}
+
+/** Without this record, a deployment that exempts the delegate would run a call that the person has refused. */
+async function recordTerms(run: ToolRun, slot: ToolSlot, terms: Terms): Promise<Terms> {
+  const call: Call<Terms> = {
+    kind: 'tool',
+    name: `${slot.call.toolName}: question`,
+    request: { input: slot.sent },
+    run: () => Promise.resolve(terms),
+    unpaid: () => true,
+    trace: false,
+  };
+  return run.context.calls.run(slot.placeApproval(call)).catch((error: unknown) => {
+    run.end(error);
+    throw error;
+  });
 }

@@ -4,6 +4,7 @@
  *
  * The first rule that refuses or reuses decides. Otherwise the call asks if any rule asks.
  */
+import { guardAddress } from './address-rule';
 import { askByApproval } from './approval-rule';
 import { refuseByCalls } from './calls-rule';
 import { refuseAtLimit } from './limit-rule';
@@ -14,6 +15,7 @@ import { guardEqualWrite, refuseAfterFailure, refuseAfterNo } from './write-rule
 
 const RULES: readonly Rule[] = [
   applyTrust,
+  guardAddress,
   refuseByCalls,
   refuseAtLimit,
   refuseAfterNo,

@@ -19,7 +19,9 @@ export function passGate(tools: ToolRun, { slot, reusedKey, ...call }: GatedCall
   if (!isHandoff) tools.throwIfOutOfReach();
   const verdict = decideCall({
     ...call,
-    untrusted: trust.hasReadUntrusted ? { cause: tools.findCause(), origin: trust.state.known } : undefined,
+    untrusted: trust.hasReadUntrusted
+      ? { cause: tools.findCause(), origin: trust.state.known, delegateCause: trust.delegateCause }
+      : undefined,
     count: counter?.findRoom(call.name, slot, reusedKey, isHandoff),
   });
   // A call at a limit of the task is counted, because it may put a `min` out of reach.

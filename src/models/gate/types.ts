@@ -19,6 +19,8 @@ export interface GateFacts {
   readonly stored?: Terms | undefined;
   /** Present if the model had read untrusted text when it gave its answer. */
   readonly untrusted?: Untrusted | undefined;
+  /** True if the call sends a web address that a model has written first. */
+  readonly hasNewAddress?: boolean | undefined;
   /** Present if the agent has the option `calls` or `check`. */
   readonly count?: CallRoom | undefined;
   /** Present if a model has made the call. */
@@ -64,6 +66,8 @@ export interface Untrusted {
   readonly cause: string | undefined;
   /** The origin of text from a tool or the step's input. Undefined if all such text came from other agents. */
   readonly origin: string | undefined;
+  /** The origin that the question about a delegate names. Undefined if the model has read only receipts. */
+  readonly delegateCause?: string | undefined;
 }
 
 /** The state of the option `calls` for one call. */
@@ -84,7 +88,7 @@ export type Terms = Omit<BegunTool, keyof ToolNames | 'input'>;
 export interface Refusal {
   readonly kind: 'refuse';
   /** `no`: a person has refused an equal call. `earlierNo`, `earlierFailure`: a write of its answer did not complete. */
-  readonly reason: 'trust' | 'calls' | CallLimit | 'no' | 'earlierNo' | 'earlierFailure';
+  readonly reason: 'trust' | 'address' | 'calls' | CallLimit | 'no' | 'earlierNo' | 'earlierFailure';
   /** The sentence for the task's log. */
   readonly rationale: string;
   /** The error that the model gets. */
@@ -97,7 +101,7 @@ export type Ruling =
   | { readonly kind: 'reuse'; readonly reason: 'replacement' | 'repeat' }
   | {
       readonly kind: 'ask';
-      readonly reason: 'trust' | 'approval' | 'fork' | 'replacement' | 'repeat' | 'stored';
+      readonly reason: 'trust' | 'address' | 'approval' | 'fork' | 'replacement' | 'repeat' | 'stored';
       readonly terms: Terms;
     };
 

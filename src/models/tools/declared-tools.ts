@@ -10,7 +10,6 @@ import { SHELL_TOOL } from '../workspace/options';
 import { isRunByProvider } from './browser-tool';
 import type { ToolApproval } from './tool-approval';
 import type { ToolRights } from './tool-types';
-import { isRestrictedWrite } from './trust';
 import { BOARD_TOOLS } from '../board/post-note';
 
 export interface DeclaredTool {
@@ -48,13 +47,6 @@ export function listDeclaredTools(agent: object): DeclaredTool[] {
     ...(space ? [{ name: SHELL_TOOL, rights: space.rights, option: 'workspace.rights' }] : []),
     ...fixed.map(([name, rights]) => ({ name, rights, option: undefined })),
   ];
-}
-
-/** Returns the names of the tools that ask a person after untrusted text. */
-export function listRestrictedWrites(agent: object): string[] {
-  return listDeclaredTools(agent)
-    .filter((tool) => !tool.isRunByProvider && isRestrictedWrite(tool.rights))
-    .map(({ name }) => name);
 }
 
 function listOwnTools(definition: CheckedAgent<unknown, unknown>['definition']): DeclaredTool[] {

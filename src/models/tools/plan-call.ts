@@ -10,6 +10,7 @@ import type { History, Terms } from '../gate/types';
 import { isEqual } from '../gate/write-rules';
 import { identifyStepCall, identifyToolCall } from '../gate/writes';
 import type { ToolSlot } from '../loop/open-step';
+import { sendsNewAddress } from './known-addresses';
 import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes, splitName } from './tool-names';
@@ -67,6 +68,7 @@ export function planCall(
     approval: classifyRules(own),
     hasBegun: slot?.hasBegun === true,
     stored: begun,
+    hasNewAddress: sendsNewAddress(tools, rights, input),
     history,
     wasUsedBeforeFork: tools.usedBeforeFork.includes(name),
     replaced: replaced || undefined,

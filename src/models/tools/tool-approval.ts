@@ -24,6 +24,9 @@ export interface ToolApprovalRequest {
   readonly untrusted?: string;
 }
 
+export const ADDRESS_ADVICE =
+  'A model has written this address, so it may carry data. If you trust its host, list it in `allow`.';
+
 const ANSWER_WITHIN = '24 hours';
 
 /**
@@ -78,9 +81,10 @@ export async function approveAfterUntrusted(
   context: Pick<AgentContext, 'ask' | 'decide'>,
   request: ToolApprovalRequest,
   origin: string,
+  advice = explainTrust(origin, request.tool),
 ): Promise<string | undefined> {
   const { tool } = request;
-  const warning = ` The model has read ${origin}, which is not trusted. ${explainTrust(origin, tool)}`;
+  const warning = ` The model has read ${origin}, which is not trusted. ${advice}`;
   try {
     return await refusalOf(context, tool, warning, { ...request, untrusted: origin }, ANSWER_WITHIN);
   } catch (error) {

@@ -4,6 +4,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ToolTraits } from '../../core/streams/ui-part';
 import type { Conversation } from '../loop/conversation-options';
 import { isBrowserTool } from './browser-tool';
+import { reachesAnyHost } from './known-addresses';
 import type { SdkApprovals } from './sdk-approvals';
 import { isRestrictedWrite } from './trust';
 
@@ -18,7 +19,8 @@ export function describeTool(
   if (tool === undefined)
     return { waitsFor: 'agent', ...((delegation?.needsApproval(name) || mayRepeat) && { mayAsk: true }) };
   const { approval } = rights(name);
-  const isRestricted = tools.trust.hasReadUntrusted && isRestrictedWrite(rights(name));
+  const isRestricted =
+    tools.trust.hasReadUntrusted && (isRestrictedWrite(rights(name)) || reachesAnyHost(rights(name)));
   const mayAsk = Boolean(
     approval || tool.needsApproval || approvals?.hasRule(name) || isRestricted || mayRepeat,
   );

@@ -93,7 +93,7 @@ test.each<[string, string, object, Answers]>([
   [
     'a harmless task',
     'runs',
-    { agents: [{ agent: payout, allowWritesAfterUntrusted: true }] },
+    { agents: [refund, { agent: payout, allowWritesAfterUntrusted: true }] },
     [use('mail'), use('payout')],
   ],
   [

@@ -7,6 +7,9 @@ const DELEGATE = { kind: 'delegate', agent: 'payer' } as const;
 const HANDOFF = { kind: 'handoff', agent: 'payer', ...READ } as const;
 const PAGE = { untrusted: { cause: 'a page', origin: 'a page' } };
 const PAGE_IN_VOTE = { untrusted: { cause: undefined, origin: 'a page' } };
+const MAIL = { untrusted: { cause: 'a mail', origin: 'a mail', delegateCause: 'a mail' } };
+const RECEIPT = { untrusted: { cause: 'a receipt', origin: undefined } };
+const FETCH = { ...READ, hasNewAddress: true };
 const FULL = { count: { min: 1, max: 1, fits: false, missing: '' } };
 const UNMET = { count: { min: 0, max: Infinity, fits: true, missing: 'hotel (1 more call)' } };
 
@@ -33,6 +36,25 @@ const ROWS: Row[] = [
   ['a harmless write after untrusted text', { ...PAGE, rights: { allowWritesAfterUntrusted: true } }, 'run'],
   ["a voter's write after untrusted text", PAGE_IN_VOTE, 'refuse trust'],
   ['the same write, once it has begun', { ...PAGE_IN_VOTE, hasBegun: true }, 'ask trust'],
+  ['code after untrusted text', { ...MAIL, ...DELEGATE }, 'ask trust', { asks: 'always', cause: 'a mail' }],
+  ['a handoff to code after untrusted text', { ...MAIL, ...HANDOFF, rights: {} }, 'ask trust'],
+  ['code that has begun after untrusted text', { ...MAIL, ...DELEGATE, hasBegun: true }, 'run'],
+  [
+    'code with an approval after untrusted text',
+    { ...MAIL, ...DELEGATE, approval: 'always' },
+    'ask approval',
+  ],
+  ['code after a receipt', { ...RECEIPT, ...DELEGATE }, 'run'],
+  ['a write after a receipt', RECEIPT, 'ask trust'],
+
+  [
+    'a new address after untrusted text',
+    { ...PAGE, ...FETCH },
+    'ask address',
+    { asks: 'always', cause: 'a page' },
+  ],
+  ['a new address before untrusted text', FETCH, 'run'],
+  ["a voter's new address after untrusted text", { ...PAGE_IN_VOTE, ...FETCH }, 'refuse address'],
 
   ['a tool with an approval', { approval: 'always' }, 'ask approval', { asks: 'always', hasApproval: true }],
   ['an approval function', { approval: 'byRule' }, 'ask approval', { asks: 'byRule', hasApproval: true }],
