@@ -1,7 +1,6 @@
 // The outputs of other agents in the default prompt of a model that arbitrates or aggregates.
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../src';
-import { warnAtStart } from '../../src/activities/election/warn-at-start';
 import { ScriptedModel, type ScriptedRequest } from '../../src/testing';
 import { UNTRUSTED_RULE } from '../../src/util/untrusted';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
@@ -11,7 +10,7 @@ const requests: Record<string, ScriptedRequest> = {};
 const writes: string[] = [];
 
 /** The model writes once, and then answers. */
-function makeLeader<const Name extends string>(name: Name, options: object = {}) {
+function makeLeader<const Name extends string>(name: Name) {
   const model = ScriptedModel.imitate('openai/gpt-6-luna', (request) => {
     if (request.turn > 1) return { kind: 'answer', output: { choice: 'ship' } };
     requests[name] = request;
@@ -26,7 +25,6 @@ function makeLeader<const Name extends string>(name: Name, options: object = {})
     model,
     output,
     tools: { log },
-    ...options,
   });
 }
 
@@ -48,7 +46,6 @@ const decide = defineTask({
   run: (_input, { call }) => call([clerk, reader], 'Can it go out?'),
 });
 
-const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
 let cadre: ServerCadre;
 beforeAll(async () => {
   const agents = [clerk, reader, makeLeader('arbiter'), makeLeader('aggregator')];
@@ -63,7 +60,7 @@ test.each([
   ['arbiter', 'agent reader', 'ballots', () => cadre.client.start('decide', {})],
   ['aggregator', 'step reader', 'outputs', () => cadre.client.start({ goal: 'Look', plan: { steps } })],
 ])(
-  'the %s gets marks only around the untrusted output, and still writes',
+  'the %s gets marks only around the untrusted output, and cannot write',
   async (name, origin, field, start) => {
     await (await start()).result();
     const { system, messages } = requests[name] as ScriptedRequest;
@@ -75,23 +72,6 @@ test.each([
     expect(system).toContain(UNTRUSTED_RULE);
     const input = JSON.parse(text.replace(MARKED, '$3').split('Input:\n')[1] ?? '');
     expect(Object.values(input[field])).toHaveLength(2);
-    expect(writes).toContain(name);
-  },
-);
-
-test.each([
-  ['a write tool', {}, 1],
-  ['only a read tool', { effect: 'read' }, 0],
-  ['only a harmless write tool', { allowWritesAfterUntrusted: true }, 0],
-])(
-  'the start warns of a write of the aggregator that the trust rule would restrict: %s',
-  async (_what, rights, count) => {
-    warn.mockClear();
-    const mail = { description: 'Mails', input: z.object({}), run: () => 'sent', ...rights };
-    const name = `mail${Object.keys(rights).join('')}`;
-    const agents = new Map([['aggregator', makeLeader('aggregator', { tools: { [name]: mail } })]]);
-    await warnAtStart({ agents, tasks: new Map() });
-    const warnings = warn.mock.calls.filter(([text]) => String(text).includes(`"${name}" can write`));
-    expect(warnings).toHaveLength(count);
+    expect(writes).toEqual([]);
   },
 );
