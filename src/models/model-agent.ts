@@ -11,7 +11,6 @@ import { warnOfIgnored } from '../util/warn-of-options';
 import { act } from './act';
 import { markChecked } from './checked-agent';
 import { withMcpSessions } from './mcp/step-sessions';
-import { listRestrictedWrites } from './tools/declared-tools';
 import type { AcceptedModel } from './providers/model-object';
 import { modelPolicy, perCallLimits } from './policy';
 import { type AcceptedPrompt, allowSystemMessages } from './prompts/prompt-functions';
@@ -26,7 +25,6 @@ import {
   markRequiredCalls,
   markStepOnlyTools,
   markWorkspace,
-  markWriteTools,
 } from '../activities/definition/model-agent-mark';
 import { checkNumber, makeModelLoop } from './loop/loop-factory';
 import { makeAgentLoop } from './sdk-agent/agent-factory';
@@ -261,7 +259,7 @@ export function modelAgent<Input, Output>(
     .map(([name, { min }]) => ({ name, min }));
   const withRules = markRequiredCalls(markGatedAgents(withTools, gated), required);
   const declared = markChecked(withRules, checked);
-  const modelled = markModelAgent(markWriteTools(declared, () => listRestrictedWrites(declared)));
+  const modelled = markModelAgent(declared);
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;

@@ -43,6 +43,12 @@ export function holdsUntrusted(prompt: string): boolean {
   return /<untrusted id=\\*"[0-9a-f]{16}\\*" from=\\*"/.test(prompt);
 }
 
+/** Returns the origin of each text that {@link holdsUntrusted} finds. */
+export function listOrigins(prompt: string): string[] {
+  const marks = prompt.matchAll(/<untrusted id=\\*"[0-9a-f]{16}\\*" from=\\*"([^"\\]*)/g);
+  return [...marks].map(([, origin = '']) => origin);
+}
+
 /** Returns true if `prompt` contains marks of either kind, so that its model needs {@link UNTRUSTED_RULE}. */
 export function holdsMarks(prompt: string): boolean {
   return /<untrusted id=\\*"[0-9a-f]{16}0?\\*" from=\\*"/.test(prompt);

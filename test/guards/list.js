@@ -1327,7 +1327,7 @@ const EFFECTS = [
   {
     title: 'dead worker: a write that threw keeps its timeout',
     file: 'src/activities/calls/recorded-calls.ts',
-    text: "writes && valueAt(record.result, ['error']) === undefined",
+    text: "writes && classifyCall(record).kind !== 'threw'",
     replacement: 'writes',
     test: {
       file: 'test/activities/attempt-note.test.ts',
@@ -1700,6 +1700,44 @@ const EFFECTS = [
     text: "if (earlier.kind === 'fresh') continue;",
     replacement: 'if (earlier.kind) continue;',
     test: { file: 'test/run/replacement.test.ts', title: 'asks a person, who answers %s' },
+  },
+  {
+    title: 'a write that threw counts as an effect',
+    file: 'src/core/delegation/classify-call.ts',
+    text: 'return outcome.kind;',
+    replacement: "return outcome.kind === 'threw' ? undefined : outcome.kind;",
+    test: { file: 'test/client/task/call-outcomes.test.ts', title: 'all readers agree on a call that %s' },
+  },
+  {
+    title: 'a call of code asks after untrusted text',
+    file: 'src/models/gate/trust-rule.ts',
+    text: 'if (cause === undefined || hasBegun',
+    replacement: 'if (cause !== null || hasBegun',
+    test: { file: 'test/models/gate/code-delegates.test.ts', title: 'the call of %s %s' },
+  },
+  {
+    title: 'fetchTool asks before it sends an address that a model wrote',
+    file: 'src/models/gate/address-rule.ts',
+    text: 'if (!hasNewAddress || hasBegun',
+    replacement: 'if (hasNewAddress !== null || hasBegun',
+    test: { file: 'test/models/gate/addresses.test.ts', title: 'the request of an address %s %s' },
+  },
+  {
+    title: "a tool's echo does not make an address known",
+    file: 'src/models/tools/known-addresses.ts',
+    text: 'else if (!written.has(address.toLowerCase()))',
+    replacement: 'else if (written.size >= 0)',
+    test: { file: 'test/models/gate/addresses.test.ts', title: 'the request of an address %s %s' },
+  },
+  {
+    title: 'a leader agent does not write after untrusted outputs',
+    file: 'src/models/tools/trust.ts',
+    text: 'if (output !== undefined) this.note',
+    replacement: 'if (output === null) this.note',
+    test: {
+      file: 'test/run/leader-trust.test.ts',
+      title: 'the %s gets marks only around the untrusted output, and cannot write',
+    },
   },
   {
     title: 'a completed task keeps the effect of a tool whose result is too deep',

@@ -22,7 +22,6 @@ import { isUnpaid } from '../../core/errors/outcome';
 import { parseRowId } from '../../core/task/rows';
 import { splitMark } from '../../core/streams/entry';
 import type { StoredFile } from '../../core/values/stored-file';
-import { holdsUntrusted } from '../../util/untrusted';
 import { TIMER_MAXIMUM } from '../../util/waiting';
 import type { DescribeTool } from '../streams/chat-pieces';
 import { PromptShortener, isOverflow } from './context-overflow';
@@ -218,8 +217,7 @@ export class ModelCalls {
     // Earlier releases find a call by its request, which had no names of files.
     const call = named ? { ...priced.call, request: price(request).call.request } : priced.call;
     tools.beforeCall();
-    if (!tools.trust.hasReadUntrusted && holdsUntrusted(priced.json))
-      tools.trust.noteReadText('text of others in its prompt');
+    tools.trust.notePrompt(request.prompt, priced.json);
     showToolResults(context, request.prompt);
     const live: LiveResponse = {};
     const run: Call<Answer>['run'] = async (reserved) =>

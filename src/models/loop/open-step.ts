@@ -81,6 +81,11 @@ export class ToolSlot {
     return input.trim() === '' ? {} : parseJson(input, input);
   }
 
+  /** True if an earlier attempt has recorded whether the call asks. */
+  get hasApproval(): boolean {
+    return this.approvalKey !== undefined;
+  }
+
   private get approvalKey(): string | undefined {
     return this.calls.journal.entryAt(`${this.place}/approval`)?.call;
   }

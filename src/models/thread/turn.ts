@@ -106,8 +106,10 @@ export class Turn<Input> {
     if (!isHanded && this.speaker.prepare !== undefined) await this.checkFiles(given.settings.model);
     const prompt = await this.makeOpening();
     const history = isHanded ? start.state.history : await this.promptImported(given);
-    const untrusted = start.state.untrusted ?? history.untrusted;
-    if (untrusted) tools.trust.noteAgentText(start.state.untrustedOrigin ?? 'text of an earlier turn');
+    const read = history.untrusted ?? start.state.untrusted;
+    const untrusted = read === undefined ? undefined : (true as const);
+    const origin = start.state.untrustedOrigin ?? 'text of an earlier turn';
+    if (untrusted) tools.trust.noteAgentText(origin, read === 'receipts');
     const hasEarlier = !isHanded && (history.summary !== undefined || history.blocks.length > 0);
     const ending = await this.openEnding(given, mayWrite);
     const turn: TurnHooks = {
@@ -140,9 +142,9 @@ export class Turn<Input> {
         const groups = isWhole && needsGroups ? writer?.toGroups() : undefined;
         const reply = {
           messages,
-          untrusted: tools.trust.hasReadUntrusted,
+          untrusted: tools.trust.hasOnlyReceipts ? ('receipts' as const) : tools.trust.hasReadUntrusted,
           scheduledAt,
-          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.cause }),
+          ...omitUndefined({ workspace, untrustedOrigin: tools.trust.delegateCause ?? tools.trust.cause }),
           ...toEndingFields(ending?.reason),
         };
         const add = (shown: Pick<Reply, 'isOneText' | 'groups'>): Promise<void> =>

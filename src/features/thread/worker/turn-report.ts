@@ -60,7 +60,7 @@ export interface TurnReport {
   readonly handoff?: Handoff | undefined;
   /** Present if the turn completed, and one of its agents has a workspace. */
   readonly workspace?: StoredFolder | undefined;
-  readonly untrusted?: true;
+  readonly untrusted?: true | 'receipts';
   readonly untrustedOrigin?: string;
   readonly overflowed?: true;
   /** Present if a provider has refused a request of the turn. */
@@ -95,6 +95,7 @@ export async function reportAnswer(
   let isOneText = typeof value === 'string' && task.plan?.steps.length === 1 && note === undefined;
   let stopReason: ThreadMessage['stopReason'];
   let isUntrusted = false;
+  let hasOnlyReceipts = true;
   let untrustedOrigin: string | undefined;
   let workspace: StoredFolder | undefined;
   for (const { step, agent, reply } of speakers) {
@@ -102,6 +103,7 @@ export async function reportAnswer(
     stopReason = reply?.stopReason;
     isOneText &&= reply?.isOneText === true && stopReason === undefined;
     isUntrusted ||= !isTrusted;
+    hasOnlyReceipts &&= isTrusted || reply?.untrusted === 'receipts';
     untrustedOrigin ??= reply?.untrustedOrigin;
     workspace = (reply ? reply.workspace : await readReturnedFolder(task, step, artifacts)) ?? workspace;
     if (reply !== undefined) {
@@ -154,7 +156,7 @@ export async function reportAnswer(
     exchange,
     workspace,
     handoff: chooseHandoff(start, speakers),
-    ...(isUntrusted ? { untrusted: true } : {}),
+    ...(isUntrusted && { untrusted: hasOnlyReceipts ? 'receipts' : true }),
     ...omitUndefined({ untrustedOrigin }),
   };
 }
