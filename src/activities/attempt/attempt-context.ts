@@ -83,7 +83,7 @@ export function makeAttemptContext(
     task,
     ...scopeFields(envelope),
     parent: { task, ...spendingOf(envelope.budget ?? { lines: [] }), ...readScope(envelope) },
-    idempotencyKey: idempotencyKey(envelope),
+    idempotencyKey: start.firstAction ?? idempotencyKey(envelope),
     term: envelope.term,
     attempt: basis.number,
     resolutions,

@@ -52,6 +52,8 @@ interface AgentInput extends TaskGoal {
 /** The past of the step. */
 interface EarlierAttempts {
   readonly handedBack?: HandedBack | undefined;
+  /** @internal */
+  readonly firstAction?: ActRequest['firstAction'];
   readonly recorded?: ActRequest['recorded'];
   readonly replacement?: ActRequest['replacement'];
   readonly resolutions?: number;

@@ -163,7 +163,7 @@ export class AttemptRecords {
     const { scope, envelope, start, stores, controller } = this.basis;
     const { artifacts, effects } = stores;
     if (effects === undefined) return refuseEffect;
-    const action = idempotencyKey(envelope);
+    const action = start.firstAction ?? idempotencyKey(envelope);
     // The journal of a range names the actions of its rows.
     let isIndexed = scope.rowCalls !== undefined || ownerOfAction(action) === undefined;
     const time = { resolutions: start.singleRetry ?? start.resolutions ?? 0, attemptAt: scope.scheduledAt };

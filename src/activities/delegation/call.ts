@@ -43,6 +43,7 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly remembers?: true;
   readonly tallies?: readonly CallTally[];
   readonly writes?: readonly string[];
+  readonly firstTry?: string;
   readonly followsWork?: true;
   readonly isAnswer?: true;
   readonly showsActivity?: true;

@@ -1,5 +1,5 @@
 /** The rules that judge a call by the calls before it. A call that an earlier attempt has begun has passed them. */
-import type { EarlierCall, GateFacts, Rule } from './types';
+import type { EarlierCall, GateFacts, History, Rule } from './types';
 import { isCompletedWrite } from './writes';
 
 /** After a write that did not complete, the later writes of its answer do not run. They may depend on it. */
@@ -51,6 +51,14 @@ export const guardEqualWrite: Rule = (facts) => {
     return { kind: 'reuse', reason: 'repeat' };
   return { kind: 'ask', reason: 'repeat', terms: { asks: 'always', repeats: true } };
 };
+
+/** The second try of a call that has failed keeps its key, so that the service does not repeat what the first has done. */
+export function findKeptKey(name: string, history: History): string | undefined {
+  const last = history.calls.findLast(
+    (call) => isEqual(call, { name, history }) && (call.key !== undefined || call.outcome === 'done'),
+  );
+  return last?.outcome === 'done' ? undefined : last?.key;
+}
 
 export function isEqual(call: EarlierCall, { name, history }: Pick<GateFacts, 'name' | 'history'>): boolean {
   return call.name === name && call.input === history?.input;

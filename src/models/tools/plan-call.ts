@@ -6,8 +6,8 @@ import type { BegunTool } from '../../storage/transcript/entries';
 import type { Admission, Lane } from '../gate/answer-order';
 import { passGate, refuseCall } from '../gate/pass-gate';
 import { describeReuse } from '../gate/reuse-result';
-import type { History, Terms } from '../gate/types';
-import { isEqual } from '../gate/write-rules';
+import type { Terms } from '../gate/types';
+import { findKeptKey } from '../gate/write-rules';
 import { identifyStepCall, identifyToolCall } from '../gate/writes';
 import type { ToolSlot } from '../loop/open-step';
 import { sendsNewAddress } from './known-addresses';
@@ -110,14 +110,6 @@ export function chooseLane(
   const isAlone = slot?.hasBegun ? slot.begun?.isAlone : history?.runsAlone(name);
   if (isAlone) return 'alone';
   return browser ? 'browser' : 'server';
-}
-
-/** The second try of a call that threw keeps its key, so that the service does not repeat what the first has done. */
-function findKeptKey(name: string, history: History): string | undefined {
-  const last = history.calls.findLast(
-    (one) => isEqual(one, { name, history }) && (one.key !== undefined || one.outcome === 'done'),
-  );
-  return last?.outcome === 'done' ? undefined : last?.key;
 }
 
 function makeRepeatRecord(name: string, first: RecordedOutput | undefined): Ran {

@@ -63,6 +63,9 @@ const agents = [
   makeAgent('lead', { ...more, handoffs: ['desk'] }),
   makeAgent('desk', { handoffs: ['lead'] }),
   makeAgent('eager', { ...more, parallelWrites: true }),
+  makeAgent('patient', {
+    agents: [{ agent: visa, onFailure: 'return', policy: { retry: { maximumAttempts: 1 } } }],
+  }),
   makeAgent('double', { calls: { mail: { min: 2 } } }),
 ];
 
@@ -182,6 +185,11 @@ describe('a second try of a write that threw', () => {
   test('keeps its idempotency key', async () => {
     await play({ lead: ['mail:lost', 'mail:Oslo', 'mail:lost'] });
     expect(begun()).toEqual(['mail', 'mail']);
+  });
+
+  test('keeps that of an agent in code', async () => {
+    await play({ patient: ['visa:lost', 'visa:lost', 'visa:lost'] });
+    expect([begun(), model.requests().length]).toEqual([['visa'], 4]);
   });
 
   test('keeps it after Regenerate', async () => {
