@@ -21,6 +21,7 @@ import {
   type Given,
   type Report,
   WORKER_HEADER,
+  type WriteReply,
   formatReceipt,
 } from './ledger';
 import { type Call, type Move, type Script, isRacer } from './team';
@@ -216,14 +217,14 @@ function makeTools(agent: string, { approvals = [], guardsMail }: Member) {
       async run({ id, losesReply }: Input, context: Context) {
         const { task, step, idempotencyKey: key, signal } = context;
         const by = formatReceipt({ step, agent });
-        const sent = await report<string>(
+        const { confirmation, error } = await report<WriteReply>(
           task,
           { type: 'mail', by, id, channel: 'tool', key, losesReply },
           signal,
         );
         await useBoard({ owner: by, by, place: `mail ${id}`, move: id }, context);
-        if (losesReply) throw new Error('The reply was lost');
-        return sent;
+        if (error !== undefined) throw new Error(error);
+        return confirmation;
       },
     },
     book: {
@@ -233,9 +234,13 @@ function makeTools(agent: string, { approvals = [], guardsMail }: Member) {
         const { task, step, caller = '', idempotencyKey: key, signal } = context;
         const by = formatReceipt({ step, agent: 'book' });
         const owner = formatReceipt({ step: caller, agent });
-        await report(task, { type: 'book', by, owner, key, losesReply }, signal);
+        const { error } = await report<WriteReply>(
+          task,
+          { type: 'book', by, owner, id, key, losesReply },
+          signal,
+        );
         await useBoard({ owner, by, place: `book ${id}`, move: id }, context);
-        return losesReply ? fail('The reply was lost') : by;
+        return error === undefined ? by : fail(error);
       },
       compensate: cancel,
     },

@@ -136,6 +136,13 @@ export const CAST: Readonly<Record<string, Member>> = {
     delegates: { junior: 'return', rookie: 'return', senior: 'return' },
     approvals: ['senior'],
   },
+  traveller: {
+    kind: 'model',
+    delegates: { expert: 'fail', north: 'fail', mailer: 'return' },
+    handoffs: ['host'],
+  },
+  host: { kind: 'model', delegates: { expert: 'fail' }, handoffs: ['traveller'] },
+  treasurer: { kind: 'model', approvals: ['mail', 'book'] },
   scout: { kind: 'model', board: true, guardsMail: true },
 };
 

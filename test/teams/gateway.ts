@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { addressOf, listen } from '../../src/testing/loopback';
-import { ScriptedModel } from '../../src/testing/scripted-model';
+import { ScriptedModel, type ScriptedRequest } from '../../src/testing/scripted-model';
 import type { BoardReport } from './board-log';
 import { type Actor, type Entry, type Report, WORKER_HEADER } from './ledger';
 import type { World } from './world';
@@ -17,10 +17,21 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
   const entries = new Map<string, string>();
   const findWorld = (task: string): World => worlds.get(entries.get(task) ?? task) as World;
 
-  const model = await ScriptedModel.start((request) => {
-    const actor = JSON.parse(request.system.split('\n')[0] ?? '') as Actor;
-    return findWorld(actor.task).answerModel(actor, request, Number(request.body['user']));
-  });
+  const model = await ScriptedModel.start(
+    (request) => {
+      const actor = JSON.parse(request.system.split('\n')[0] ?? '') as Actor;
+      return findWorld(actor.task).answerModel(actor, request, Number(request.body['user']));
+    },
+    { recovery: judgeRecovery },
+  );
+
+  function judgeRecovery({ messages }: ScriptedRequest): string {
+    const [instructions = '', , failed = ''] = messages[0]?.text.split('\n\n') ?? [];
+    const actor = JSON.parse(/\{.*?\}/.exec(instructions)?.[0] ?? '') as Actor;
+    const ids = [...failed.matchAll(/^- [\w ]+ \{"id":"([^"]+)"/gm)].map(([, id = '']) => id);
+    if (ids.length === 0) throw new Error(`Expected failed calls in the recovery check, got ${failed}`);
+    return findWorld(actor.task).judgeRecovery(actor, ids);
+  }
 
   async function serve(task: string, report: Report | BoardReport | Entry, worker: number): Promise<unknown> {
     if ('place' in report) return findWorld(task).board.serve(report);

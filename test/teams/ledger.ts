@@ -86,6 +86,8 @@ interface Effect {
 export interface Booking extends Effect {
   /** The receipt of the actor, also if its tool has booked. */
   readonly owner: string;
+  /** Only for a tool: the id of its move. */
+  readonly id?: string;
   /** Only for code. A step that is handed back keeps its number. */
   readonly attempt?: number;
 }
@@ -109,6 +111,23 @@ export interface Mail extends Effect {
   readonly channel: string;
 }
 
+/** A request to book or to mail, also one that the service has rejected. */
+export interface WriteRequest {
+  readonly actor: Played;
+  /** The id of the move, if a model has called a tool. */
+  readonly id: string | undefined;
+  /** The number of the model's reply that has the call. */
+  readonly turn: number;
+  /** True if the tool has thrown. */
+  readonly hasFailed: boolean;
+}
+
+/** The reply to a write. A mail has a `confirmation`. */
+export interface WriteReply {
+  readonly confirmation?: string;
+  readonly error?: string;
+}
+
 export interface Note {
   readonly by: string;
   readonly value: string;
@@ -124,6 +143,8 @@ export interface Answer {
   readonly answer: string;
   /** The number of mail requests before it. */
   readonly after: number;
+  /** The number of successful write requests before it. */
+  readonly afterWrites: number;
   /** Present if the question is about a call of a model. */
   readonly call: AskedCall | undefined;
 }
@@ -163,6 +184,8 @@ export class Ledger {
   /** All requests, also those whose key the service already knew. */
   readonly bookings: Booking[] = [];
   readonly mails: Mail[] = [];
+  /** The bookings and mails in the order of their arrival. */
+  readonly writes: WriteRequest[] = [];
   readonly cancelled = new Set<string>();
   /** The history of the bookings, without the requests that their key has made ineffective. */
   readonly changes: Change[] = [];
@@ -175,6 +198,8 @@ export class Ledger {
   /** The steps that have waited for an operator. No script leads to that. */
   readonly parked: Pick<Answer, 'step' | 'text'>[] = [];
   readonly modelCalls: Actor[] = [];
+  /** The answers to Cadre's question whether other work has replaced the failed calls. */
+  readonly recoveryChecks: ('yes' | 'no')[] = [];
   /** The model calls that got an error, which is free. */
   modelErrors = 0;
   /** Failures of the person and of the world. */

@@ -4,7 +4,7 @@ import { type Move, type Script, type Team, isCall } from './team';
 
 export function removeFaults({ seed, script }: Team): Team {
   const rounds = script.rounds.map((round) => round.filter(canBeFaultless));
-  return { seed, script: cleanScript({ ...script, rounds }) };
+  return { seed, script: cleanScript({ ...script, rounds }), isFaultless: true };
 }
 
 /** The scripts of agents with `calls` break their rules on purpose, and most votes have a failing voter. */
@@ -12,23 +12,24 @@ function canBeFaultless(move: Move): boolean {
   return isCall(move) && findMember(move.agent).calls === undefined;
 }
 
-function cleanScript({ rounds }: Script): Script {
-  const seen = new Set<string>();
+/** `seen`: the ids of the conversation's earlier moves. */
+function cleanScript({ rounds }: Script, seen = new Set<string>()): Script {
   const isKept = ({ kind, id }: Move): boolean => {
     if (kind === 'misspell' || kind === 'answer' || seen.has(id)) return false;
     seen.add(id);
     return true;
   };
-  const cleaned = rounds.map((round) => round.filter(isKept).map(cleanMove));
+  const cleaned = rounds.map((round) => round.filter(isKept).map((move) => cleanMove(move, seen)));
   return { rounds: cleaned.filter((round) => round.length > 0), ending: 'answers' };
 }
 
-function cleanMove(move: Move): Move {
+function cleanMove(move: Move, seen: Set<string>): Move {
   const { id } = move;
   if (move.kind === 'mail' || move.kind === 'book') return { kind: move.kind, id, verdict: 'yes' };
   if (!isCall(move)) return move;
   const { kind, agent, isCaught } = move;
   const script = move.scripts[agent];
-  const scripts = script === undefined ? {} : { [agent]: cleanScript(script) };
+  const scripts =
+    script === undefined ? {} : { [agent]: cleanScript(script, kind === 'handoff' ? seen : undefined) };
   return { kind, id, agent, scripts, verdict: 'yes', ...(isCaught && { isCaught }) };
 }

@@ -35,11 +35,17 @@ import { checkQuestions, checkRepeats } from './stop-rules';
 import { type Vote, listMoves } from './team';
 import { checkCustomers } from './undo-rules';
 import { checkMissedWarnings, checkNeedlessWarnings } from './warning-rules';
+import { checkFaultless, checkLastingRefusals, checkNeedlessFailures, checkWorld } from './world-rules';
 
 type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
 
 export const RULES: Readonly<Record<string, Rule>> = {
   'a task ends, and fails only for a reason in its script': checkEnd,
+  'a completed task has done its work, once and in order': checkWorld,
+  'a team without a fault completes, asks only for its approvals, and makes no recovery check':
+    checkFaultless,
+  'a model that has made up for its failed calls does not fail': checkNeedlessFailures,
+  'a person is not asked again about a refused call until another write completes': checkLastingRefusals,
   'bookings remain exactly for the work on which a completed task relies': checkBookings,
   'after a completed task, the world is as if the discarded bookings had never been made': checkCustomers,
   'only a crash or a scripted error repeats a model call, a write or an undo': checkRepeats,
@@ -267,7 +273,7 @@ function checkRegister({ ledger, failure, saved }: Outcome): string[] {
 }
 
 function checkBudget({ team: { budget = Infinity }, ledger }: Outcome): string[] {
-  const answered = ledger.modelCalls.length - ledger.modelErrors;
+  const answered = ledger.modelCalls.length + ledger.recoveryChecks.length - ledger.modelErrors;
   return answered > budget && !ledger.hasCrashed
     ? [`${answered} model calls exceed the budget of ${budget}`]
     : [];

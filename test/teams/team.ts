@@ -15,6 +15,8 @@ export interface Team {
   readonly pace?: 'mixed' | 'slow';
   /** `map` runs the script as a row. `chat` runs its only call as a turn. Default: `task`. */
   readonly host?: 'task' | 'map' | 'chat';
+  /** Present if no script fails, repeats a call or is cut off. */
+  readonly isFaultless?: true;
 }
 
 export interface Script {
@@ -49,6 +51,10 @@ export interface Write {
   readonly id: string;
   /** The write happens, and then its tool throws. */
   readonly losesReply?: true;
+  /** A fault of the service that the call's input does not show. A rejected write has no effect. */
+  readonly fault?: 'rejected' | 'rejected once' | 'reply lost once';
+  /** The id of a failed move whose goal this one reaches in another way. */
+  readonly replaces?: string;
   /** The person's answer, if the call asks. Default: random. */
   readonly verdict?: 'yes' | 'no' | 'never';
 }
@@ -64,6 +70,7 @@ export interface Call {
   /** Only for all calls of a round of `run`, which then continues after the first success. */
   readonly races?: true;
   readonly verdict?: Write['verdict'];
+  readonly replaces?: Write['replaces'];
 }
 
 export interface Vote {
@@ -79,6 +86,10 @@ export const JUST_ANSWERS: Script = { rounds: [], ending: 'answers' };
 
 export function isCall(move: Move): move is Call {
   return move.kind === 'call' || move.kind === 'handoff';
+}
+
+export function isWrite(move: Move): move is Write {
+  return move.kind === 'book' || move.kind === 'mail';
 }
 
 export function isRacer(move: Move): move is Call {

@@ -10,6 +10,7 @@ import { SOAK, rounds } from '../support/size';
 import { readSeeds, splitSeeds } from '../support/seeds';
 import { drawTeam } from './draw';
 import { addBoard } from './draw-board';
+import { drawWorkTeam } from './draw-work';
 import type { Outcome } from './outcome';
 import { Processes } from './processes';
 import { removeFaults } from './remove-faults';
@@ -18,8 +19,10 @@ import { SITUATIONS } from './situations';
 import { type Stage, startStage } from './stage';
 import type { Team } from './team';
 import { formatRates } from './warning-rules';
+import { listFlaws } from './world-rules';
 
 const TEAMS_PER_TEST = 20;
+const WORK_TEAMS_PER_TEST = 50;
 const TEAMS_AT_ONCE = 10;
 /** Every seventh team also runs without its faults. */
 const FAULTLESS_EVERY = 7;
@@ -39,20 +42,32 @@ beforeAll(async () => {
 });
 afterAll(() => stage.close());
 
+async function expectRulesKept(teams: readonly Team[]): Promise<void> {
+  const ended = await mapConcurrently(teams, TEAMS_AT_ONCE, (team) => stage.play(team));
+  outcomes.push(...ended);
+  const violations = (await Promise.all(ended.map(findViolations))).flat();
+  const deadline = Date.now() + Number(CADRE_TEST_SHRINK);
+  const reports: string[] = [];
+  for (const violation of violations) reports.push(formatViolation(await shrink(stage, violation, deadline)));
+  expect(reports.join('\n\n')).toBe('');
+}
+
 test.each(batches.map((teams) => [teams[0]?.seed, teams.at(-1)?.seed, teams] as const))(
   'the teams of the seeds %i to %i keep the rules',
   async (_first, _last, teams) => {
     const copied = CADRE_TEST_TEAM ? [] : teams.filter(({ seed }) => seed % FAULTLESS_EVERY === 0);
-    const all = [...teams, ...copied.map(removeFaults)];
-    const ended = await mapConcurrently(all, TEAMS_AT_ONCE, (team) => stage.play(team));
-    outcomes.push(...ended);
-    const violations = (await Promise.all(ended.map(findViolations))).flat();
-    const deadline = Date.now() + Number(CADRE_TEST_SHRINK);
-    const reports: string[] = [];
-    for (const violation of violations)
-      reports.push(formatViolation(await shrink(stage, violation, deadline)));
-    expect(reports.join('\n\n')).toBe('');
+    await expectRulesKept([...teams, ...copied.map(removeFaults)]);
   },
+  TIME_LIMIT,
+);
+
+(CADRE_TEST_TEAM ? test.skip : test).each(
+  splitSeeds(readSeeds(rounds(30, 200)), WORK_TEAMS_PER_TEST).map(
+    (seeds) => [seeds[0], seeds.at(-1), seeds] as const,
+  ),
+)(
+  'the teams with failing and repeated writes of the seeds %i to %i keep the rules',
+  (_first, _last, seeds) => expectRulesKept(seeds.map(drawWorkTeam)),
   TIME_LIMIT,
 );
 
@@ -67,6 +82,9 @@ test('the default seeds reach every situation', () => {
     `\n${outcomes.length} teams, ${crashes} of them with a killed worker:\n${lines.join('')}`,
   );
   process.stderr.write(`\n${formatRates(outcomes)}`);
+  const completed = outcomes.filter(({ failure }) => failure === undefined);
+  const wrong = completed.filter(({ ledger }) => listFlaws(ledger).length > 0);
+  process.stderr.write(`\n${wrong.length} of ${completed.length} completed runs have a wrong world\n`);
   const isDefault = (CADRE_TEST_SEEDS ?? CADRE_TEST_TEAM) === undefined;
   expect(counts.filter(({ count }) => isDefault && count === 0)).toEqual([]);
 });

@@ -17,16 +17,30 @@ import {
   Ledger,
   type Played,
   type Report,
+  type WriteReply,
   formatReceipt,
 } from './ledger';
 import { listPath, listWrites } from './outcome';
-import { type Move, type Team, type Vote, findFirstCall, isCall, listMoves, nameCallee } from './team';
+import {
+  type Move,
+  type Team,
+  type Vote,
+  type Write,
+  findFirstCall,
+  isCall,
+  isWrite,
+  listMoves,
+  nameCallee,
+} from './team';
 import { type Request, Traffic } from './traffic';
+import { isGoalReached } from './wrongs';
 
 /** Time in ms in which a call that does not wait for a failed undo would overtake it. */
 const RETRY_DELAY = 1000;
 /** Time in ms that opens a breaker, and ends before its first probe. */
 const OUTAGE_LENGTH = 20_000;
+
+type WriteReport = Extract<Report, { readonly type: 'book' | 'mail' }>;
 
 export class World {
   readonly ledger: Ledger;
@@ -73,6 +87,15 @@ export class World {
     return reply;
   }
 
+  /** Answers the recovery check from the ledger. `failed`: the ids of the calls that it lists as failed. */
+  judgeRecovery(asker: Actor, failed: readonly string[]): 'yes' | 'no' {
+    const { ledger } = this;
+    const actor = ledger.meet(asker);
+    const verdict = failed.every((id) => isGoalReached(ledger, actor, id)) ? 'yes' : 'no';
+    ledger.recoveryChecks.push(verdict);
+    return verdict;
+  }
+
   /** Records the result of a completed task or turn. */
   recordResult(result: unknown): void {
     if (this.team.host !== 'chat') return this.recordLosers(result as Given[]);
@@ -108,7 +131,9 @@ export class World {
       return { kind: 'undo', name: report.key, mayRepeat: !this.ledger.cancelled.has(report.key) };
     if (report.type === 'mail') {
       const { channel, by, id, key } = report;
-      return { kind: channel === 'tool' ? 'mail' : 'once', name: `${by} ${id} ${key}`, mayRepeat: false };
+      // The second try of a failed mail keeps its key.
+      const mayRepeat = this.ledger.writes.at(-1)?.hasFailed === true;
+      return { kind: channel === 'tool' ? 'mail' : 'once', name: `${by} ${id} ${key}`, mayRepeat };
     }
     if (report.type !== 'book') return undefined;
     const { by, attempt = 1 } = report;
@@ -125,13 +150,10 @@ export class World {
       case 'start':
         return ledger.meet(report.actor).script;
       case 'book':
-        return ledger.book(report);
+      case 'mail':
+        return this.write(report);
       case 'cancel':
         return ledger.cancel(report.key);
-      case 'mail':
-        ledger.mails.push(report);
-        if (this.ignoresKeys) return `mail #${ledger.mails.length - 1}`;
-        return `mail #${ledger.mails.findIndex(({ key }) => key === report.key)}`;
       case 'findMail':
         return ledger.mails.some(({ key }) => key === report.key);
       case 'note':
@@ -145,6 +167,34 @@ export class World {
       default:
         return assertNever(report);
     }
+  }
+
+  private write(report: WriteReport): WriteReply {
+    const { ledger } = this;
+    const actor = ledger.actors.get(report.type === 'book' ? report.owner : report.by) as Played;
+    const fault = this.findFault(actor, report);
+    const losesReply = report.losesReply || fault === 'reply lost once';
+    const hasFailed = losesReply || fault !== undefined;
+    ledger.writes.push({ actor, id: report.id, turn: actor.turns.length, hasFailed });
+    if (hasFailed && !losesReply) return { error: 'The service has refused the request' };
+    const failure = losesReply && { error: 'The reply was lost' };
+    if (report.type === 'book') {
+      ledger.book({ ...report, losesReply });
+      return { ...failure };
+    }
+    ledger.mails.push({ ...report, losesReply });
+    const first = ledger.mails.findIndex(({ key }) => key === report.key);
+    return { ...failure, confirmation: `mail #${this.ignoresKeys ? ledger.mails.length - 1 : first}` };
+  }
+
+  private findFault(actor: Played, { id }: WriteReport): Write['fault'] {
+    const { fault } =
+      actor.script.rounds
+        .flat()
+        .filter(isWrite)
+        .find((move) => move.id === id) ?? {};
+    const isFirst = !this.ledger.writes.some((one) => one.id === id);
+    return fault === 'rejected' || isFirst ? fault : undefined;
   }
 
   private recordRound(receiver: string, round: number, given: readonly Given[]): void {
@@ -276,7 +326,9 @@ export class World {
     const verdict = call && 'verdict' in call.move ? call.move.verdict : undefined;
     if (verdict === 'never') return;
     const answer = verdict ?? (choices[draw % choices.length] as string);
-    this.ledger.answers.push({ kind, step, text, about, answer, after: this.ledger.mails.length, call });
+    const { answers, mails, writes } = this.ledger;
+    const afterWrites = writes.filter(({ hasFailed }) => !hasFailed).length;
+    answers.push({ kind, step, text, about, answer, after: mails.length, afterWrites, call });
     await this.client.task(task).answer(step, answer, { hash }).catch(ignoreWithdrawn);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Judges the world of a completed task by the ledger and the scripts. The id of a move names its work, so a call with
- * another id does not make up for a failed one. These cases are not wrong:
+ * another id makes up for a failed one only if it `replaces` it. These cases are not wrong:
  *
  * - A failure that `run` or other code has caught, and the loser of a race. The program knows of them.
  * - A repeat that code makes or that `min` asks for, and a call that `max` has blocked.
@@ -26,10 +26,13 @@ export interface Wrong {
   readonly work: string;
   /** The actor on which the task relies, and which should have a warning. */
   readonly actor: Played;
+  /** Absent for left-over work. */
+  readonly move?: Move;
 }
 
-export function listWrongs(ledger: Ledger): Wrong[] {
-  const relied = listReliedActors(ledger);
+/** `top`: the receipt of an actor whose work is judged in place of the task's. */
+export function listWrongs(ledger: Ledger, top?: string): Wrong[] {
+  const relied = listReliedActors(ledger, top);
   const models = relied.filter(isModel);
   return [
     ...relied.flatMap((actor) => listMissing(ledger, actor)),
@@ -39,8 +42,24 @@ export function listWrongs(ledger: Ledger): Wrong[] {
   ];
 }
 
-function listReliedActors(ledger: Ledger): Played[] {
-  return [...findRelied(ledger)].flatMap((receipt) => ledger.actors.get(receipt) ?? []);
+/** Returns true if the world has the work of a move that the conversation of `actor` has tried, or an alternative. */
+export function isGoalReached(ledger: Ledger, actor: Played, id: string): boolean {
+  return listConversation(ledger, actor).some((one) =>
+    listTried(one)
+      .filter((move) => move.id === id || ('replaces' in move && move.replaces === id))
+      .some((move) => isWhollyDone(ledger, one, move)),
+  );
+}
+
+function isWhollyDone(ledger: Ledger, actor: Played, move: Move): boolean {
+  if (move.kind !== 'call') return isDone(ledger, actor, move);
+  const isWhole = (receipt: string): boolean =>
+    listWrongs(ledger, receipt).every(({ kind }) => kind !== 'missing');
+  return listResults(ledger, actor, move).some(isWhole);
+}
+
+function listReliedActors(ledger: Ledger, top?: string): Played[] {
+  return [...findRelied(ledger, top)].flatMap((receipt) => ledger.actors.get(receipt) ?? []);
 }
 
 export function isModel({ agent }: Played): boolean {
@@ -49,8 +68,9 @@ export function isModel({ agent }: Played): boolean {
 
 /** Returns the actors that share a conversation with `actor` through handoffs, including itself. */
 export function listConversation(ledger: Ledger, actor: Played): Played[] {
-  const [first] = listHandoffChain(actor);
-  return listReliedActors(ledger).filter((one) => listHandoffChain(one)[0] === first);
+  const chain = listHandoffChain(actor);
+  const relied = listReliedActors(ledger).filter((one) => listHandoffChain(one)[0] === chain[0]);
+  return [...new Set([...chain, ...relied])];
 }
 
 /** Returns the writes, delegations and handoffs that a model has asked for. */
@@ -76,11 +96,13 @@ function isWork({ kind }: Move): boolean {
 }
 
 function toWrong(kind: Wrong['kind'], move: Move, actor: Played): Wrong {
-  return { kind, work: `${nameCallee(move)} ${move.id}`, actor };
+  return { kind, work: `${nameCallee(move)} ${move.id}`, actor, move };
 }
 
 function listMissing(ledger: Ledger, actor: Played): Wrong[] {
-  const lacking = listExpected(actor).filter((move) => !isDone(ledger, actor, move));
+  const lacking = listExpected(actor).filter(
+    (move) => !isDone(ledger, actor, move) && !isGoalReached(ledger, actor, move.id),
+  );
   const blocked = ledger.listGiven(actor.receipt).filter(isBlocked);
   const missing = lacking.filter(({ id }) => !blocked.some(({ move }) => move === id));
   return missing.map((move) => toWrong('missing', move, actor));
@@ -94,7 +116,7 @@ function listExpected(actor: Played): Move[] {
 }
 
 function isDone(ledger: Ledger, actor: Played, move: Move): boolean {
-  if (move.kind === 'handoff') return listReliedActors(ledger).some((one) => isHandedTo(one, actor));
+  if (move.kind === 'handoff') return [...ledger.actors.values()].some((one) => isHandedTo(one, actor));
   if (move.kind === 'misspell') return isCorrected(ledger, actor, move);
   if (listResults(ledger, actor, move).length > 0) return true;
   // A replaced agent may have sent the mail.
@@ -141,11 +163,15 @@ function listSkipped(ledger: Ledger, actor: Played): Wrong[] {
   return skipping.map(({ call }) => toWrong('missing', call, actor));
 }
 
+/** Returns how often the conversation of `actor` has done the work of `move`. */
+export function countEffects(ledger: Ledger, actor: Played, move: Move): number {
+  return listResults(ledger, actor, move).filter((result) => hasEffect(ledger, result)).length;
+}
+
 function listDoubled(ledger: Ledger, actor: Played): Wrong[] {
-  const doubled = [...new Set(listTried(actor))].filter((move) => {
-    const effects = listResults(ledger, actor, move).filter((result) => hasEffect(ledger, result));
-    return effects.length > Math.max(1, countRequired(actor, nameCallee(move)));
-  });
+  const doubled = [...new Set(listTried(actor))].filter(
+    (move) => countEffects(ledger, actor, move) > Math.max(1, countRequired(actor, nameCallee(move))),
+  );
   return doubled.map((move) => toWrong('doubled', move, actor));
 }
 
@@ -161,8 +187,8 @@ function hasEffect(ledger: Ledger, result: string): boolean {
 function findLeftover(ledger: Ledger, relied: readonly Played[], mail: Mail): Wrong | undefined {
   const sender = ledger.actors.get(mail.by) as Played;
   const work = `mail ${mail.id} of ${mail.by}`;
-  if (relied.includes(sender))
-    return mail.losesReply ? { kind: 'left over', work, actor: sender } : undefined;
+  const isConfirmed = ledger.mails.some(({ key, losesReply }) => key === mail.key && !losesReply);
+  if (relied.includes(sender)) return isConfirmed ? undefined : { kind: 'left over', work, actor: sender };
 
   const path = listPath(sender);
   const discarded = path.slice(path.findLastIndex((one) => relied.includes(one)) + 1);
