@@ -22,8 +22,11 @@ export function checkMinimum({ ledger, failure }: Outcome): string[] {
     .map((actor) => `${actor.receipt} completed with ${JSON.stringify(listCounts(ledger, actor))}`);
 }
 
+/** Returns true if `calls` has kept a call or a handoff from running. */
 export function isBlocked({ called, text = '' }: Given): boolean {
-  return text.includes(`The call of ${called} did not run`);
+  return ['its limit', 'these calls must'].some((cause) =>
+    text.includes(`The call of ${called} did not run, because ${cause}`),
+  );
 }
 
 export function checkMaximum({ ledger }: Outcome): string[] {

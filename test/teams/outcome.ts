@@ -93,6 +93,11 @@ export function isRepeat(ledger: Ledger, earlier: Mail, mail: Mail): boolean {
   return first.some((agent) => second.includes(agent) && !findMember(agent).books);
 }
 
+/** Returns true if a model has got the result of an equal call. */
+export function isReused({ text = '' }: Given): boolean {
+  return text.includes('The call did not run again');
+}
+
 /** Returns the mail whose number a model has got as the result of its tool. */
 export function findConfirmedMail(ledger: Ledger, { text = '' }: Given): Mail | undefined {
   return ledger.mails[Number(/^mail #(\d+)/.exec(text)?.[1])];

@@ -27,9 +27,9 @@ import {
   findReceipt,
   findRelied,
   isRepeat,
+  isReused,
   listPath,
   listSubtree,
-  listWrites,
 } from './outcome';
 import { checkQuestions, checkRepeats } from './stop-rules';
 import { type Vote, listMoves } from './team';
@@ -49,10 +49,11 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'bookings remain exactly for the work on which a completed task relies': checkBookings,
   'after a completed task, the world is as if the discarded bookings had never been made': checkCustomers,
   'only a crash or a scripted error repeats a model call, a write or an undo': checkRepeats,
-  'a person is asked only for an approval, by a replacement, or after a failed undo': checkQuestions,
+  'a person is asked only for an approval, by a replacement, about a repeat, or after a failed undo':
+    checkQuestions,
   'no agent runs without the approval that its caller needs for it': checkApprovals,
   'a delegate remembers its completed calls, and no undone booking of a failed one': checkMemory,
-  'no retry repeats a write, and each call of a model is a new write': checkRetries,
+  'no retry repeats a write, and a model is told if it gets an earlier result': checkRetries,
   'no replacement repeats a write without asking': checkReplacements,
   'a caller gets a value that fits the schema of the called agent, or a failure': checkOutputs,
   'a calling model learns if its delegate did not finish, or began no write': checkReports,
@@ -80,7 +81,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
 };
 
 const SCRIPTED_FAILURE =
-  /reply was lost|gives up|service is down|\b400\b|503|does not match|it was empty|refused/;
+  /reply was lost|gives up|service is down|\b400\b|503|does not match|it was empty|refused|did not complete|after a write/;
 
 function checkEnd({ failure, ledger, team }: Outcome): string[] {
   if (failure === undefined)
@@ -120,11 +121,12 @@ function checkRetries({ ledger }: Outcome): string[] {
     }
     const confirmed = ledger.listGiven(receipt).flatMap((given) => {
       const mail = findConfirmedMail(ledger, given);
-      return mail === undefined ? [] : [{ move: given.move, mail }];
+      return mail === undefined ? [] : [{ given, mail }];
     });
-    for (const [index, { move, mail }] of confirmed.entries()) {
+    for (const [index, { given, mail }] of confirmed.entries()) {
       const isNew = confirmed.findIndex((one) => one.mail === mail) === index;
-      if (!isNew || mail.id !== move) found.push(`${receipt} got the result of another mail for ${move}`);
+      if ((!isNew && !isReused(given)) || mail.id !== given.move)
+        found.push(`${receipt} got the result of another mail for ${given.move}`);
     }
   }
   const keys = new Map(ledger.bookings.map(({ by, key }) => [by, key]));
@@ -219,11 +221,11 @@ function checkNoWrite(ledger: Ledger, delegate: Played, reports: readonly string
   const isTold = reports.some(
     (one) => one.startsWith(`[${delegate.agent} `) && one.includes('began no write in this call'),
   );
-  const { bookings, mails } = listWrites(ledger, delegate);
-  if (bookings.length + mails.length > 0)
+  const below = listSubtree(ledger, delegate);
+  if (ledger.writes.some(({ actor }) => below.includes(actor)))
     return isTold ? [`was told that ${delegate.receipt} began no write`] : [];
   // The task has no counts of code, or of a replaced agent.
-  const isKnown = listSubtree(ledger, delegate).every(
+  const isKnown = below.every(
     ({ agent, replaces }) => findMember(agent).kind === 'model' && replaces.length === 0,
   );
   return isKnown && !isTold ? [`was not told that ${delegate.receipt} began no write`] : [];

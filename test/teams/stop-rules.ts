@@ -1,7 +1,9 @@
 /** The rules that a planned stop must not break. They also hold without a stop. `rules.ts` lists them. */
 import { findMember } from './cast';
-import type { Outcome } from './outcome';
+import type { AskedCall } from './ledger';
+import { type Outcome, listHandoffChain } from './outcome';
 import type { TimedRequest } from './traffic';
+import { listTried } from './wrongs';
 
 export function checkRepeats({ ledger, requests }: Outcome): string[] {
   if (ledger.hasCrashed) return [];
@@ -23,7 +25,13 @@ export function checkQuestions({ ledger }: Outcome): string[] {
       replaces.length > 0 || findMember(agent).approvals || findMember(agent).guardsMail,
   );
   const unexpected = ledger.answers.filter(
-    ({ step }) => !askers.some((asker) => `${step}.`.startsWith(`${asker.step}.`)),
+    ({ step, call }) =>
+      !askers.some((asker) => `${step}.`.startsWith(`${asker.step}.`)) && !(call && isRepeated(call)),
   );
   return [...ledger.parked, ...unexpected].map(({ step, text }) => `${step} asked: ${text}`);
+}
+
+function isRepeated({ actor, move }: AskedCall): boolean {
+  const tried = listHandoffChain(actor).flatMap(listTried);
+  return tried.filter(({ id }) => id === move.id).length > 1;
 }
