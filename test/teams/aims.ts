@@ -76,7 +76,7 @@ export function handOn(handoffs: number, ending: Ending): Script {
   for (let place = handoffs; place > 0; place -= 1)
     script = play(
       'answers',
-      ...(place % 4 === 1 ? [book] : []),
+      ...(place % 4 === 1 ? [{ ...book, id: `seat${place}` }] : []),
       call(`link${place}`, { [place % 2 === 1 ? 'billing' : 'desk']: script }, 'handoff'),
     );
   return script;
@@ -85,7 +85,13 @@ export function handOn(handoffs: number, ending: Ending): Script {
 /** The first rounds of `run`, in which work is tried a second time. The keys are seeds, modulo 40. */
 export const SECOND_TRIES: Readonly<Record<number, readonly (readonly Call[])[]>> = {
   9: [[call('beneath', { manager: play('fails', book, booking), acting: play('answers', booking) })]],
-  10: [[call('freed', { sales: play('answers', { ...book, losesReply: true }, room) })]],
+  10: [
+    [
+      call('freed', {
+        sales: play('answers', { ...book, losesReply: true }, { ...room, replaces: book.id }),
+      }),
+    ],
+  ],
   11: [
     [
       call('down', {

@@ -2,7 +2,7 @@
 import { MAX_STEPS, listRanges } from './cast';
 import { isAnswered, isComplete, isUnreachable, listCounts } from './counts';
 import type { AskedCall, Given, Ledger, Played } from './ledger';
-import { type Outcome, findReceipt, findRelied, listHandoffChain } from './outcome';
+import { type Outcome, findConfirmedMail, findReceipt, findRelied, listHandoffChain } from './outcome';
 import { nameCallee } from './team';
 
 /** The number of times in a row that an early answer goes back. */
@@ -143,9 +143,24 @@ export function checkFailures({ ledger }: Outcome): string[] {
     .map((actor) => `${actor.receipt} failed with ${JSON.stringify(listCounts(ledger, actor))}`);
 }
 
+/** Returns true if the actor's conversation was cut off, or has a call that did not complete. */
+function mayBeUnfinished(ledger: Ledger, actor: Played): boolean {
+  return listHandoffChain(actor).some(
+    (one) =>
+      one.ended === 'cut off' || ledger.listGiven(one.receipt).some((given) => isOpen(ledger, one, given)),
+  );
+}
+
+function isOpen(ledger: Ledger, { receipt }: Played, given: Given): boolean {
+  const isFailed =
+    findReceipt(ledger, receipt, given) === undefined && findConfirmedMail(ledger, given) === undefined;
+  return isFailed && ['book', 'mail', 'mial'].includes(given.called) && !isBlocked(given);
+}
+
 function mayFail(ledger: Ledger, actor: Played): boolean {
   const { ended, turns, step } = actor;
   if (ended === 'failed' || ended === 'silent') return true;
+  if (mayBeUnfinished(ledger, actor)) return true;
   if (!mayBeIncomplete(ledger, actor)) return false;
   // A delegate also counts as refused if a refusal has failed its step.
   const isRefused = ledger.answers.some(

@@ -63,7 +63,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'a handoff starts exactly if the earlier calls satisfy `min`': checkHandoffs,
   'the refusal of a required call ends its step': checkRefusals,
   'a rule fails no model that has followed it or still can': checkFailures,
-  'a completed task warns of missing, doubled and leftover work': checkMissedWarnings,
+  'a completed task warns of missing and leftover work': checkMissedWarnings,
   'a step without a fault has no warning': checkNeedlessWarnings,
   'saved knowledge is the merge of the steps that were not discarded': checkKnowledge,
   'saved knowledge keeps concurrent values': checkRegister,

@@ -21,7 +21,9 @@ export function checkMissedWarnings({ failure, ledger, team, warnings }: Outcome
   // A map has one warning for all its rows, and a full list leaves warnings out.
   if (warnings.length >= (team.host === 'map' ? 1 : WARNINGS_MAXIMUM)) return [];
   const warned = new Set(warnings.map(({ step }) => step));
+  // The oracle allows a repeat only if a person or the program has asked for it.
   return listWrongs(ledger)
+    .filter(({ kind }) => kind !== 'doubled')
     .filter(({ actor }) => !listConversation(ledger, actor).some(({ step }) => warned.has(step)))
     .map(({ kind, work, actor }) => `${actor.receipt} has no warning, although ${work} is ${kind}`);
 }
