@@ -169,7 +169,7 @@ async function steer(turn: TaskHandle<unknown>, text: string): Promise<void> {
 const VARYING = [
   /\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/g,
   /(?<="(at|ms|scheduled)":)[\d.]+/g,
-  /(?<="(timestamp|artifact)":")[^"]+/g,
+  /(?<="(timestamp|artifact|workspace)":")[^"]+/g,
   /(?<="by":")[0-9a-f]{8}(?=")/g,
   /(?<="streamed":\{"id":"|untrusted id=\\")[0-9a-f]{16}/g,
   /(?<=job-[0-9a-f]{32}-|"result":"|"same":\[")[0-9a-f]{12}\b/g,
