@@ -78,7 +78,10 @@ const options = {
   board: true,
   memory: { per: 'user' },
   workspace: true,
-  agents: [hotel, { agent: research, background: true, allowWritesAfterUntrusted: true }],
+  agents: [
+    { agent: hotel, allowWritesAfterUntrusted: true },
+    { agent: research, background: true, allowWritesAfterUntrusted: true },
+  ],
   calls: { seat: 1, look: { max: 2 } },
   check: (answer: unknown) => (answer === 'Booked.' ? undefined : 'Say "Booked."'),
   policy: { retry: { initialInterval: 10 } },

@@ -274,6 +274,7 @@ function defineModel(name: string, member: Member, common: object): AnyAgent {
     agents: Object.entries(delegates).map(([one, onFailure]) => ({
       agent: findAgent(one),
       onFailure,
+      ...(CAST[one]?.kind === 'code' && { allowWritesAfterUntrusted: true }),
       ...(approvals.includes(one) && { approval: {} }),
       ...(member.remembers?.includes(one) && { remembers: true }),
     })),
