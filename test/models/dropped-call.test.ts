@@ -175,7 +175,7 @@ test('a call as text does not go back after a write that may have had its effect
     throw new Error('The reply was lost');
   };
   const { output } = await step.run(
-    makeClerk({ tools: { book: { ...book, run } } }),
+    makeClerk({ tools: { book: { ...book, run, onFailure: 'return' } } }),
     inOrder(BOOK, CALL, BOOK),
   );
   expect([output, booked]).toEqual([CALL, ['Rome']]);

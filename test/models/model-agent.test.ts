@@ -9,6 +9,7 @@ import type { Script } from '../../src/testing/scripted-model';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';
+import { acceptCutOff } from '../support/accept-cut-off';
 
 const model = modelOfFile();
 const folder = TemporaryFolder.ofEachTest();
@@ -137,7 +138,14 @@ describe('the answer of a model', () => {
 
   const book = { description: 'Books', input: z.object({ day: z.string() }), run: jest.fn(() => 'done') };
   const makeDesk = (more: object = {}) =>
-    modelAgent({ name: 'desk', model: 'compatible/any', ...described, tools: { book }, ...more });
+    modelAgent({
+      name: 'desk',
+      model: 'compatible/any',
+      ...described,
+      tools: { book: { ...book, onFailure: 'return' } },
+      check: acceptCutOff,
+      ...more,
+    });
   const listOffers = () => model.calls.map(({ request }) => request.tools.length);
   const booking = { name: 'book', input: { day: 'Friday' } };
   const halfBooking = { name: 'book', input: {} };

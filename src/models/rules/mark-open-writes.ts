@@ -24,7 +24,7 @@ export class WriteKinds {
 
   /** True if the agent has a tool or a delegate for which {@link isWrite} holds. */
   get hasWrites(): boolean {
-    return [...this.agentTools.declaredNames, ...this.delegates.keys()].some((name) => this.isWrite(name));
+    return this.listWrites().length > 0;
   }
 
   /** Returns true for a write tool that belongs to no workspace or memory, and for a delegate that can write. */
@@ -41,8 +41,14 @@ export class WriteKinds {
     return this.isWrite(name) && !isReadOnly(delegate.agent, { ignoresOwnData: true });
   }
 
-  isTolerated(name: string): boolean {
+  /** Returns true for `onFailure: 'return'`. An undeclared tool may be any of the agent's writes, so all must have it. */
+  isTolerated(name: string | undefined): boolean {
+    if (name === undefined) return this.listWrites().every((one) => this.isTolerated(one));
     return (this.delegates.get(name) ?? this.agentTools.loop.rights(name)).onFailure === 'return';
+  }
+
+  private listWrites(): string[] {
+    return [...this.agentTools.declaredNames, ...this.delegates.keys()].filter((name) => this.isWrite(name));
   }
 }
 
@@ -57,9 +63,8 @@ export function markOpenWrites(tools: ToolRun, kinds: WriteKinds, followsOpenWri
     const { call, isOfProvider } = logged;
     const { name, outcome, isRepeat } = call;
     // The call of an undeclared tool may be a misspelled write.
-    const isWrite = name === undefined ? isOfProvider || kinds.hasWrites : kinds.isWrite(name);
-    if (!isWrite) continue;
-    const isTolerated = isOfProvider || (name !== undefined && kinds.isTolerated(name));
+    if (name !== undefined && !kinds.isWrite(name)) continue;
+    const isTolerated = isOfProvider || kinds.isTolerated(name);
     if (!isTolerated && leavesWorkOpen(call, isTaskFull))
       log.amend(call, { isOpen: true, excerpt: makeExcerpt(logged) });
     else if (needsExcerpts && outcome === 'done' && !isRepeat)

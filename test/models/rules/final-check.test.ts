@@ -109,6 +109,12 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
   ['an invalid input', 'fails', { lead: [use('mail', 5)] }],
   ['a corrected input', 'completes', { lead: [use('mail', 5), use('mail')] }],
   ['a misspelled name', 'fails', { lead: [use('mial')] }],
+  [
+    'a misspelled name with only optional writes',
+    'completes',
+    { lead: [use('notfy')] },
+    modelOf('lead', { tools: { notify: tools.notify } }),
+  ],
   ['a corrected name', 'completes', { lead: [use('lok'), use('look')] }],
   [
     'a misspelled name without any write tool',

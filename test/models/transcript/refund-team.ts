@@ -8,6 +8,7 @@ import { type CallTaskOptions, callTask } from '../../../src/testing/call-task';
 import type { Script, ScriptedReply } from '../../../src/testing/scripted-model';
 import { modelOfFile } from '../scripted';
 import { resultsIn } from './attempts';
+import { acceptCutOff } from '../../support/accept-cut-off';
 
 export const model = modelOfFile();
 export const MODEL_CALLS_MAXIMUM = 980;
@@ -23,6 +24,7 @@ export const refund = {
   description: 'Refunds an order',
   input: z.object({ order: z.number() }),
   trusted: true,
+  onFailure: 'return' as const,
   run: ({ order }: { order: number }) => (effects.refunded.push(order), 'refunded'),
   compensate: () => void (effects.undone += 1),
 };
@@ -42,6 +44,7 @@ export const makeClerk = (more: object = {}): AnyAgent =>
     instructions: 'Work.',
     maxSteps: 2000,
     tools: { refund },
+    check: acceptCutOff,
     ...more,
   });
 export const range = (length: number): number[] => Array.from({ length }, (_, index) => index);

@@ -1,4 +1,4 @@
-// A model agent at a limit of its task answers with what it has, and nothing is undone.
+// A model agent at a limit of its task answers with what it has. Nothing is undone if it tolerates that.
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import type { Script } from '../../../src/testing/scripted-model';
 import { calling, resultsIn } from './attempts';
@@ -25,6 +25,13 @@ test('the calls of an answer run as far as they fit, and the last call survives 
   expect(model.calls.map(({ request }) => request.tools.length)).toEqual([1, 0, 0]);
 });
 
+test('by default, a write that does not fit fails the step', async () => {
+  const clerk = makeClerk({ tools: { refund: { ...refund, onFailure: 'fail' } }, check: undefined });
+  await expect(run(makeTeam([clerk], 0), keepCalling('refund', 1))).rejects.toThrow(
+    'A call of refund did not complete',
+  );
+});
+
 test('a person is asked only about the calls that fit', async () => {
   const clerk = makeClerk({ tools: { refund: { ...refund, approval: true } } });
   // A third question would have no answer.
@@ -44,7 +51,7 @@ test('a delegate finishes, and then its caller', async () => {
     name: 'lead',
     instructions: 'Lead.',
     tools: {},
-    agents: [{ agent: makeClerk({ input: refund.input }), trusted: true }],
+    agents: [{ agent: makeClerk({ input: refund.input }), trusted: true, onFailure: 'return' }],
   });
   await run(makeTeam([lead], 3), (request) =>
     keepCalling(request.system.startsWith('Lead.') ? 'clerk' : 'refund', 1)(request),

@@ -20,6 +20,7 @@ import { until } from '../../../support/cli';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { rehearseAll } from '../rehearse-all';
+import { acceptCutOff } from '../../../support/accept-cut-off';
 
 const GPT = 'openai/gpt-6-luna';
 const CLAUDE = 'anthropic/claude-haiku-5-5';
@@ -50,6 +51,7 @@ const wrapped = (more: object = {}): AnyAgent =>
     name: 'wrapped',
     description: 'For tests',
     maxSteps: 2,
+    check: acceptCutOff,
     rights: { refund: { trusted: true } },
     agent: new ToolLoopAgent({
       model: CLAUDE,
@@ -101,7 +103,7 @@ const team = defineTeam({
       instructions: async () => (await Promise.resolve(), `${new Date().toISOString()} or ${Date.now()}`),
     }),
     agent('careful', { prompt: PROMPTS.careful }),
-    agent('strict', { tools: { refund: { ...tools.refund, input: LIMITED } } }),
+    agent('strict', { tools: { refund: { ...tools.refund, input: LIMITED, onFailure: 'return' } } }),
     agent('reading', {
       tools: {
         look: { ...tools.look, trusted: false },
