@@ -63,6 +63,7 @@ function makeClerk(effect: 'read' | 'write', run: (context: ToolContext) => unkn
     description: 'Books',
     input: z.object({}),
     effect,
+    onFailure: 'return' as const,
     run: async (_input: object, context: ToolContext) => run(context),
   };
   return modelAgent({ ...NAMED, model: makeModel('book'), instructions: 'Book', tools: { book } });

@@ -91,7 +91,7 @@ describe.each([
   });
 
   test('follows `maxSteps`', async () => {
-    await run(make({ maxSteps: 2 }), callsOnce('look'));
+    await expect(run(make({ maxSteps: 2 }), callsOnce('look'))).rejects.toThrow('stopped at its step limit');
     expect(model.calls[1]?.request.system).not.toBe(model.calls[0]?.request.system);
   });
 

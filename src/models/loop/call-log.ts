@@ -22,6 +22,8 @@ export interface JudgedResult {
 /** A call of the latest answer, with the values that its entry does not keep. */
 export interface LoggedCall {
   readonly call: EndedCall;
+  /** The name that the model has used, even if no active tool has it. */
+  readonly toolName: string;
   readonly input: unknown;
   readonly output: ToolResultPart['output'];
   /** True if the provider has run the tool. */
@@ -134,7 +136,8 @@ export class CallLog {
       };
       this.calls.push(ended);
       const isOfProvider = call?.providerExecuted === true;
-      this.latest.push({ call: ended, input: call?.input, output: result.output, isOfProvider });
+      const { toolName, output } = result;
+      this.latest.push({ call: ended, toolName, input: call?.input, output, isOfProvider });
     }
     this.facts.clear();
   }

@@ -27,6 +27,10 @@ export class WriteKinds {
     return this.listWrites().length > 0;
   }
 
+  has(name: string): boolean {
+    return this.agentTools.declaredNames.includes(name) || this.delegates.has(name);
+  }
+
   /** Returns true for a write tool that belongs to no workspace or memory, and for a delegate that can write. */
   isWrite(name: string): boolean {
     const { mayWrite, loop } = this.agentTools;
@@ -60,8 +64,11 @@ export function markOpenWrites(tools: ToolRun, kinds: WriteKinds, followsOpenWri
   const { log, isTaskFull } = tools;
   const needsExcerpts = followsOpenWrite || log.calls.some(({ isOpen }) => isOpen);
   for (const logged of log.latest) {
-    const { call, isOfProvider } = logged;
-    const { name, outcome, isRepeat } = call;
+    const { call, toolName, isOfProvider } = logged;
+    const { outcome, isRepeat, hasRun } = call;
+    const name = call.name ?? (kinds.has(toolName) ? toolName : undefined);
+    // The program has left this tool out of `activeTools`, which is a refusal like that of a `max`.
+    if (name !== call.name && !hasRun) continue;
     // The call of an undeclared tool may be a misspelled write.
     if (name !== undefined && !kinds.isWrite(name)) continue;
     const isTolerated = isOfProvider || kinds.isTolerated(name);

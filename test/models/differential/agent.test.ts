@@ -12,7 +12,6 @@ import { crashTest } from '../../../src/testing/crash-test/crash-test';
 import { SOAK, cases } from '../../support/size';
 import { listDifferences, toComparable } from './intended';
 import { ALL_FEATURES, type Scenario, makeAgent, makePrompt, scenarios } from './scenario';
-import { acceptCutOff } from '../../support/accept-cut-off';
 
 const INTERRUPTIONS = [
   'nothing',
@@ -53,7 +52,6 @@ function makeTeam(
         // The SDK alone runs every call, whatever became of the earlier ones.
         allowWritesAfterUntrusted: true,
         onFailure: 'return',
-        onFailure: 'return',
         repeatable: true,
         approval: interruption === 'approvals',
         ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
@@ -64,7 +62,6 @@ function makeTeam(
     description: 'Helps',
     agent,
     rights: Object.fromEntries(rights),
-    check: acceptCutOff,
     prompt: () => makePrompt(version, scenario),
     policy: { retry: { maximumAttempts: 20 } },
   });

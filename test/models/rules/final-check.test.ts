@@ -115,6 +115,12 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
     { lead: [use('notfy')] },
     modelOf('lead', { tools: { notify: tools.notify } }),
   ],
+  [
+    'an inactive tool',
+    'completes',
+    { lead: [use('mail')] },
+    lead({ prepare: () => ({ activeTools: ['book'] }) }),
+  ],
   ['a corrected name', 'completes', { lead: [use('lok'), use('look')] }],
   [
     'a misspelled name without any write tool',

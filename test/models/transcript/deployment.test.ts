@@ -34,6 +34,8 @@ const refund = (dollars: number) => calling('refund', { dollars });
 const inputs = () => refunds.map(({ input }) => input);
 const YES = { answers: { '1.approval': 'yes' } };
 const asks = (attempt: Promise<unknown>) => expect(attempt).rejects.toMatchObject({ type: 'QuestionAsked' });
+const leavesWork = (attempt: Promise<unknown>) =>
+  expect(attempt).rejects.toMatchObject({ type: 'WorkIncomplete' });
 const fails = (attempt: Promise<unknown>) =>
   expect(attempt).rejects.toMatchObject({ type: 'ModelUnavailable' });
 
@@ -80,7 +82,7 @@ test('the model learns that an interrupted call of a tool that is gone may have 
   };
   const before = clerk({ tools: { refund: { ...refundTool(), run } } });
   await expect(step.run(before, inOrder(refund(5)), { signal: stop.signal })).rejects.toBeInstanceOf(Error);
-  await step.run(clerk({ tools: {} }), inOrder());
+  await leavesWork(step.run(clerk({ tools: {} }), inOrder()));
   expect(step.requests.map(resultsIn)).toEqual([[expect.stringContaining('so it may have had its effect')]]);
 });
 
@@ -88,7 +90,7 @@ test('a tool that is gone keeps its result, and gives the model an error if it h
   const both = { tools: { refund: refundTool(), credit: refundTool({ approval: true }) } };
   const toolCalls = ['refund', 'credit'].map((name) => ({ name, input: { dollars: 5 } }));
   await asks(step.run(clerk(both), inOrder({ kind: 'answer', toolCalls })));
-  await step.run(clerk({ tools: {} }), inOrder(), { answers: { '2.approval': 'yes' } });
+  await leavesWork(step.run(clerk({ tools: {} }), inOrder(), { answers: { '2.approval': 'yes' } }));
   expect(refunds).toHaveLength(1);
   expect(step.requests.map(resultsIn)).toEqual([['refund 1', 'The tool credit no longer exists']]);
   expect(step.requests[0]?.tools).toEqual([]);
@@ -170,7 +172,7 @@ test('a result stays untrusted if its tool becomes trusted', async () => {
 
 test('a `maxSteps` below the steps so far leaves one call, without tools', async () => {
   await fails(step.run(clerk(), inOrder(refund(1), refund(2), refund(3), DOWN)));
-  await step.run(clerk({ maxSteps: 2 }), inOrder());
+  await leavesWork(step.run(clerk({ maxSteps: 2 }), inOrder()));
   expect(step.requests.map(({ tools }) => tools)).toEqual([[]]);
 });
 
@@ -249,7 +251,7 @@ describe('a step of an earlier release', () => {
   test('does not run a call that was rejected then', async () => {
     const strict = clerk({}, { input: z.object({ dollars: z.int() }) });
     await inEarlierRelease(() => fails(step.run(strict, inOrder(refund(49.5), refund(50), DOWN))));
-    await step.run(clerk({ maxSteps: 1 }), inOrder());
+    await leavesWork(step.run(clerk({ maxSteps: 1 }), inOrder()));
     expect(inputs()).toEqual([{ dollars: 50 }]);
     expect(step.requests.map(resultsIn)).toEqual([['The tool refund was not run', 'refund 1']]);
   });

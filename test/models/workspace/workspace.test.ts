@@ -147,15 +147,16 @@ describe('delegates', () => {
       lead,
       { f: 'a\n' },
       {
-        lead: [[use('two'), use('one')]],
+        lead: [[use('two'), use('one')], bash('cat f'), write('f', 'd\n')],
         one: [write('f', 'b\n')],
         two: [bash('sleep 0.2'), write('f', 'c\n')],
       },
     );
-    expect(tree).toEqual({ f: '<<<<<<< workspace\nc\n=======\nb\n>>>>>>> one\n' });
-    expect(seen).toEqual([
+    expect(tree).toEqual({ f: 'd\n' });
+    expect(seen.slice(0, 3)).toEqual([
       expect.not.stringContaining('CONFLICT'),
       expect.stringMatching(/CONFLICT.* one\..*edit them: f\./),
+      has('<<<<<<< workspace\nc\n=======\nb\n>>>>>>> one'),
     ]);
   });
 
