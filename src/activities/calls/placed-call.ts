@@ -37,9 +37,6 @@ export interface Placed {
 
 /** The records of an attempt, for a conversation that continues from them. */
 export interface OpenedCalls {
-  readonly journal: Pick<
-    CallJournal,
-    'begun' | 'recall' | 'entryAt' | 'countTries' | 'findEntry' | 'hasNeverBegun'
-  >;
+  readonly journal: CallJournal;
   readonly keys: CallKeys;
 }

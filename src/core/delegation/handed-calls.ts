@@ -4,14 +4,18 @@ export interface HandedCall {
   readonly name: string;
   /** Hash of the input. */
   readonly input: string;
-  /** True if a person has refused the call. Otherwise it has completed. */
+  /** True if a person has refused the call. */
   readonly isRefused: boolean;
+  /** True if an MCP server has not answered the call. Without either mark, the call has completed. */
+  readonly isUnanswered?: boolean | undefined;
   readonly agent?: string | undefined;
 }
 
 const REFUSED = 'refused';
+const UNANSWERED = 'unanswered';
 
-export function formatHandedCall({ name, input, isRefused }: HandedCall): string {
+export function formatHandedCall({ name, input, isRefused, isUnanswered }: HandedCall): string {
+  if (isUnanswered) return `${name} ${input} ${UNANSWERED}`;
   return isRefused ? `${name} ${input} ${REFUSED}` : `${name} ${input}`;
 }
 
@@ -23,5 +27,5 @@ export function addAgent(handed: string, agent: string): string {
 export function parseHandedCall(handed: string): HandedCall {
   const [name = '', input = '', ...marks] = handed.split(' ');
   const agent = marks.find((mark) => mark.startsWith('@'))?.slice(1);
-  return { name, input, isRefused: marks.includes(REFUSED), agent };
+  return { name, input, isRefused: marks.includes(REFUSED), isUnanswered: marks.includes(UNANSWERED), agent };
 }

@@ -108,11 +108,12 @@ export class CallHistory {
   private listEnded(): EarlierCall[] {
     const { attempt, agent, log, workspace } = this.tools;
     const handed = (attempt.handedWrites ?? []).map(parseHandedCall).map(
-      ({ name, input, isRefused, agent: caller }): EarlierCall => ({
+      ({ name, input, isRefused, isUnanswered, agent: caller }): EarlierCall => ({
         name,
         input,
         isWrite: true,
         ...(isRefused ? { outcome: 'refused', isDenied: true } : { outcome: 'done' }),
+        ...(isUnanswered && { outcome: 'failed', isUnanswered }),
         ...omitUndefined({
           workspace: workspace?.version.artifact,
           isOfOtherAgent: caller !== agent || undefined,

@@ -45,7 +45,9 @@ export const guardEqualWrite: Rule = (facts) => {
   const standing = equal.filter(({ isOfOtherAgent }) => !(isOfOtherAgent && count?.isUnmet));
   const last = standing.at(-1);
   if (last === undefined || standing.length < (count?.min ?? 0)) return undefined;
-  const hasChanged = history.calls.slice(history.calls.indexOf(last) + 1).some(isCompletedWrite);
+  const hasChanged = history.calls
+    .slice(history.calls.indexOf(last) + 1)
+    .some((call) => isCompletedWrite(call) || call.isUnanswered);
   const isStale = hasChanged || last.workspace !== history.workspace;
   if (!isStale && !last.isRepeat && !last.isOfOtherAgent && !last.isUncertain)
     return { kind: 'reuse', reason: 'repeat' };

@@ -5,6 +5,7 @@ import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls, PlacedCall } from '../../activities/calls/placed-call';
 import { canonicalJson, parseJson, valueAt } from '../../core/values/json';
 import { withoutMarks } from '../../util/untrusted';
+import { readOutcome } from '../../storage/calls/read-writes';
 import type { BegunTool, FinishedDelegate, FinishedStep, ToolNames } from '../../storage/transcript/entries';
 
 /** A tool call in an answer that an earlier release has recorded. */
@@ -73,6 +74,15 @@ export class ToolSlot {
   /** Returns the result that an earlier attempt has recorded, if there is one. */
   async readResult(): Promise<unknown> {
     return this.key === undefined ? undefined : (await this.calls.journal.recall(this.key))?.result;
+  }
+
+  /** Returns the terms of the call's last try, if that has begun and has no result. */
+  async readInterruptedTry(): Promise<BegunTool | undefined> {
+    const { journal } = this.calls;
+    const last =
+      this.key === undefined ? undefined : journal.findEntry(this.key, journal.countTries(this.key));
+    if (last === undefined) return undefined;
+    return (await readOutcome(journal, last)).kind === 'interrupted' ? last.use : undefined;
   }
 
   /** The input as the model sent it, or as a hook has repaired it. */

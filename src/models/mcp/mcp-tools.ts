@@ -3,7 +3,7 @@
  *
  * 1. The list of tools is recorded once per step, so all attempts offer the same tools.
  * 2. If `pinned` is set, the tools are offered only if their descriptions match it.
- * 3. A call never runs twice. If it fails, the model gets the error.
+ * 3. If a call fails, the model gets the error. A write of unknown outcome waits for a person: see `gate/unknown-outcome-rule.ts`.
  */
 import type { JSONSchema7 } from '@ai-sdk/provider';
 import type { ModelMessage } from 'ai';
@@ -120,6 +120,7 @@ function rightsOf(
   return {
     ...omitUndefined({ repeatable, onFailure, readOnlyHint }),
     ...configured,
+    hasNoKey: true,
     maxResultBytes: Infinity,
   };
 }

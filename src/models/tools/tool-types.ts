@@ -43,6 +43,8 @@ export interface ToolRights<Input = unknown> {
   readonly onFailure?: 'fail' | 'return';
   /** @internal Present if an MCP server says that the tool only reads. The trust rule ignores that claim. */
   readonly readOnlyHint?: true;
+  /** @internal Present for an MCP tool, which gets no idempotency key. */
+  readonly hasNoKey?: true;
   /**
    * Maximum size in bytes of each text in a result or error that the model sees. Longer text is truncated
    * with a note. The record keeps all of it. Default 262,144; 1,024 to 16,777,216, or `Infinity`.

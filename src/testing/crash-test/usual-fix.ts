@@ -66,7 +66,9 @@ function waitAfter(place: Place, { type, message }: FailureInfo, run: ScheduleRu
     };
   if (type === 'OutcomeUnknown') {
     const ending = `${actor} waits for a person, because the outcome of its effect is unknown`;
-    return { ending, advice: ADD_RECONCILE, isMistake: false, isAvoidable: true };
+    // An MCP tool has no `reconcile`.
+    const isAvoidable = !message.includes('the MCP tool');
+    return { ending, advice: isAvoidable ? ADD_RECONCILE : message, isMistake: false, isAvoidable };
   }
   if (place.undoes === undefined && run.mustRecover)
     return {

@@ -86,7 +86,7 @@ describe('the tools of a server', () => {
   });
 
   test("are all offered for 'all', each as a write tool, and the schema is enforced", async () => {
-    await call(program({ tools: 'all' }), ({ turn }) =>
+    await call(program({ tools: 'all', onFailure: 'return' }), ({ turn }) =>
       turn === 1 ? asks('files_read_file', { path: 7 }) : 'done',
     );
     expect(model.calls[0]?.request.body['tools']).toHaveLength(8);
@@ -222,7 +222,7 @@ describe('a call', () => {
   const waits: Script = ({ turn }) => (turn === 1 ? asks('files_wait') : 'done');
 
   test('is stopped at its time limit, and the server is notified', async () => {
-    await call(program({ tools: { wait: {} }, timeout: 300 }), waits);
+    await call(program({ tools: { wait: { onFailure: 'return' } }, timeout: 300 }), waits);
     expect(told()).toMatch(/The MCP server "files" did not answer: .*timed out/i);
     await closeMcpServers();
     expect(seen().slice(0, 3)).toEqual(['started', 'waits', 'cancelled']);
@@ -251,9 +251,13 @@ describe('a call', () => {
   test('that fails on the server returns the marked error to the model, and no record has a secret', async () => {
     const artifacts = new FileArtifactStore(join(folder.path, 'store'));
     const kept = recordsIn(artifacts);
-    await call(program({ tools: { fail: {} } }), ({ turn }) => (turn === 1 ? asks('files_fail') : 'done'), {
-      artifacts,
-    });
+    await call(
+      program({ tools: { fail: { onFailure: 'return' } } }),
+      ({ turn }) => (turn === 1 ? asks('files_fail') : 'done'),
+      {
+        artifacts,
+      },
+    );
     expect(told()).toMatch(/^<untrusted .*\nno such file; the token is \[hidden\]\n<\/untrusted/);
     expect(kept.join('\n')).toContain('"error":"no such file');
     expect(kept.join('\n')).not.toContain(TOKEN);
