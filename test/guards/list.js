@@ -1265,6 +1265,26 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'MCP: an interrupted write waits for a person',
+    file: 'src/models/gate/unknown-outcome-rule.ts',
+    text: 'if (isInterrupted) return',
+    replacement: 'if (isInterrupted && !hasBegun) return',
+    test: {
+      file: 'test/models/mcp/mcp-unknown-outcome.test.ts',
+      title: 'an interrupted write waits for a person, and each retry allows one more try',
+    },
+  },
+  {
+    title: 'MCP: an equal write after an unanswered one asks a person',
+    file: 'src/models/mcp/call-mcp-tool.ts',
+    text: 'error instanceof Unanswered &&',
+    replacement: 'error instanceof Unanswered && signal.aborted &&',
+    test: {
+      file: 'test/models/mcp/mcp-unknown-outcome.test.ts',
+      title: 'an equal write after %s asks a person',
+    },
+  },
+  {
     title: 'record: a worker with another store is refused',
     file: 'src/workers/admission/admission.ts',
     text: '(await compareStore(cadre, current, artifacts))',

@@ -2,7 +2,7 @@
  * Decides whether a model's call runs, gets an earlier result, asks a person or is refused. Every tool, delegate and
  * handoff passes here. `pass-gate.ts` collects what the rules may know.
  *
- * The first rule that refuses or reuses decides. Otherwise the call asks if any rule asks.
+ * The first rule that parks, refuses or reuses decides. Otherwise the call asks if any rule asks.
  */
 import { guardAddress } from './address-rule';
 import { askByApproval } from './approval-rule';
@@ -11,9 +11,11 @@ import { refuseAtLimit } from './limit-rule';
 import { askInFork, askInReplacement, reuseInReplacement } from './restart-rules';
 import { applyTrust } from './trust-rule';
 import type { GateFacts, Rule, Terms, Verdict } from './types';
+import { guardUnknownOutcome } from './unknown-outcome-rule';
 import { guardEqualWrite, refuseAfterFailure, refuseAfterNo } from './write-rules';
 
 const RULES: readonly Rule[] = [
+  guardUnknownOutcome,
   applyTrust,
   guardAddress,
   refuseByCalls,

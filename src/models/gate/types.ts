@@ -15,6 +15,8 @@ export interface GateFacts {
   readonly approval?: Terms['asks'] | undefined;
   /** True if an earlier attempt has begun the call. */
   readonly hasBegun: boolean;
+  /** True if its last try has begun and has no result, and no person has chosen `retry` since. */
+  readonly isInterrupted?: boolean | undefined;
   /** The terms that were stored when a tool's call began. */
   readonly stored?: Terms | undefined;
   /** Present if the model had read untrusted text when it gave its answer. */
@@ -98,10 +100,20 @@ export interface Refusal {
 /** The opinion of one rule. */
 export type Ruling =
   | Refusal
+  /** The step stops, and waits for a person. */
+  | { readonly kind: 'park'; readonly reason: 'unknownOutcome' }
   | { readonly kind: 'reuse'; readonly reason: 'replacement' | 'repeat' }
   | {
       readonly kind: 'ask';
-      readonly reason: 'trust' | 'address' | 'approval' | 'fork' | 'replacement' | 'repeat' | 'stored';
+      readonly reason:
+        | 'trust'
+        | 'address'
+        | 'approval'
+        | 'fork'
+        | 'replacement'
+        | 'repeat'
+        | 'unknownOutcome'
+        | 'stored';
       readonly terms: Terms;
     };
 

@@ -87,11 +87,12 @@ export class CallLog {
 
   /** Returns the latest calls that have written, or that a person has refused, for a handoff. */
   listForHandoff(isWrite: (name: string) => boolean): string[] {
-    const handed = this.calls.flatMap(({ name, input, outcome, isIdle, isRepeat, isDenied, isSkipped }) => {
+    const handed = this.calls.flatMap((call) => {
+      const { name, input, outcome, isIdle, isRepeat, isDenied, isSkipped, isUnanswered } = call;
       const isRefused = isDenied === true && !isSkipped;
       const hasWritten = name !== undefined && isWrite(name) && outcome === 'done' && !isIdle && !isRepeat;
-      return name !== undefined && (isRefused || hasWritten)
-        ? [formatHandedCall({ name, input, isRefused })]
+      return name !== undefined && (isRefused || hasWritten || isUnanswered)
+        ? [formatHandedCall({ name, input, isRefused, isUnanswered })]
         : [];
     });
     return handed.slice(-CALLS_PER_HANDOFF);

@@ -7,8 +7,9 @@ import type { Admission, Lane } from '../gate/answer-order';
 import { passGate, refuseCall } from '../gate/pass-gate';
 import { describeReuse } from '../gate/reuse-result';
 import type { Terms } from '../gate/types';
+import { makeOutcomeUnknown } from '../gate/unknown-outcome-rule';
 import { findKeptKey } from '../gate/write-rules';
-import { identifyStepCall, identifyToolCall } from '../gate/writes';
+import { countsAsWrite, identifyStepCall, identifyToolCall } from '../gate/writes';
 import type { ToolSlot } from '../loop/open-step';
 import { sendsNewAddress } from './known-addresses';
 import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
@@ -38,12 +39,13 @@ export interface PlannedCall {
   readonly workspace: StoredFolder | undefined;
 }
 
-/** Throws the error for the model if the gate refuses the call. */
+/** Throws the error for the model if the gate refuses the call. `interrupted`: the terms of a try without a result. */
 export function planCall(
   tools: ToolRun,
   call: ToolCall,
   slot: ToolSlot | undefined,
   { waited }: Admission,
+  interrupted: BegunTool | undefined,
 ): PlannedCall {
   const { toolCallId, name, rights } = call;
   const position = tools.trust.countCall();
@@ -60,6 +62,7 @@ export function planCall(
   const history = waited && tools.history?.read(compared, waited);
   const replacedResult = findReplacedResult(tools, call, input, equalBefore);
   const replaced = findReplacedCaller(tools, call) && { hasResult: replacedResult !== undefined };
+  const { resolutions } = tools.context;
   const verdict = passGate(tools, {
     kind: 'tool',
     name,
@@ -67,6 +70,8 @@ export function planCall(
     slot,
     approval: classifyRules(own),
     hasBegun: slot?.hasBegun === true,
+    // A try of an earlier release has no such number, and runs again as it did there.
+    isInterrupted: interrupted?.resolutions !== undefined && interrupted.resolutions >= resolutions,
     stored: begun,
     hasNewAddress: sendsNewAddress(tools, rights, input),
     history,
@@ -75,6 +80,11 @@ export function planCall(
     reusedKey: replaced && !replaced.hasResult ? undefined : makeToolKey(name, input, equalBefore),
   });
   if (verdict.kind === 'refuse') throw refuseCall(tools, call, verdict);
+  if (verdict.kind === 'park') {
+    const failure = makeOutcomeUnknown(name, toolCallId);
+    tools.end(failure);
+    throw failure;
+  }
 
   const sent = tools.sentInputs.get(toolCallId) ?? input;
   const { id, asker, first } = begun ?? tools.namer.next(tools.agent, name, input, sent, position);
@@ -83,6 +93,8 @@ export function planCall(
   const terms = begun?.asks === undefined ? describeUse(call, input, slot, verdict.terms) : begun;
   const ordering = omitUndefined({
     reuses: isRepeat || undefined,
+    resolutions:
+      rights.hasNoKey && countsAsWrite(rights) && verdict.kind !== 'reuse' ? resolutions : undefined,
     isAlone: chooseLane(tools, call, slot) === 'alone' || undefined,
     key: slot?.hasBegun ? begun?.key : history && findKeptKey(name, history),
   });

@@ -15,6 +15,9 @@ const UNMET = { count: { min: 0, max: Infinity, fits: true, missing: 'hotel (1 m
 
 const SAME: EarlierCall = { name: 'pay', input: 'same', isWrite: true, outcome: 'done' };
 const OTHER: EarlierCall = { ...SAME, input: 'other' };
+const MCP = { rights: { hasNoKey: true, repeatable: true } } as const;
+const KILLED = { hasBegun: true, isInterrupted: true };
+const UNANSWERED = { outcome: 'failed', isUnanswered: true } as const;
 const NO = { outcome: 'refused', isDenied: true } as const;
 
 /** Returns the facts of a write after the `calls` of earlier answers, and those of its own that it has `waited` for. */
@@ -75,6 +78,23 @@ const ROWS: Row[] = [
   ['a delegate in a full task', { ...DELEGATE, limit: 'size' }, 'refuse size'],
   ['a handoff at the lowest level', { ...HANDOFF, limit: 'depth' }, 'refuse depth'],
   ['a handoff in a circle', { ...HANDOFF, isCircle: true }, 'refuse depth'],
+
+  ['an MCP write after a kill', { ...MCP, ...KILLED }, 'park unknownOutcome'],
+  ['an MCP read after a kill', { ...KILLED, rights: { hasNoKey: true, readOnlyHint: true } }, 'run'],
+  ['a write with a key after a kill', KILLED, 'run'],
+  [
+    'an MCP write after an equal unanswered one',
+    { ...MCP, ...after([{ ...SAME, ...UNANSWERED }]) },
+    'ask unknownOutcome',
+  ],
+  ['the same write, once it has completed', { ...MCP, ...after([{ ...SAME, ...UNANSWERED }, SAME]) }, 'run'],
+  ['an MCP write after another unanswered one', { ...MCP, ...after([{ ...OTHER, ...UNANSWERED }]) }, 'run'],
+  [
+    'an MCP write that a replaced turn has left unknown',
+    { ...MCP, ...after([{ ...SAME, outcome: 'failed', isUncertain: true }]) },
+    'ask unknownOutcome',
+  ],
+  ['on, an unanswered off, and on', after([SAME, { ...OTHER, ...UNANSWERED }]), 'ask repeat'],
 
   ["a fork's write", { wasUsedBeforeFork: true }, 'ask fork', { asks: 'always', mayRepeat: true }],
   ["a fork's read", { wasUsedBeforeFork: true, ...READ }, 'run'],
