@@ -129,7 +129,12 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
       ...(handoff && { handoffs: [nameAgent(handoff, level)] }),
       model,
       instructions: (input) => JSON.stringify(pack(input.tree, level, findOwnActor(input, role))),
-      agents: delegates.map((one) => ({ agent: findCallee(one, level + 1), onFailure: 'return' as const })),
+      agents: delegates.map((one) => ({
+        agent: findCallee(one, level + 1),
+        onFailure: 'return' as const,
+        // The outcomes of a map are untrusted.
+        ...(['task', 'code', 'booker'].includes(one) && { allowWritesAfterUntrusted: true }),
+      })),
       tools: {
         readTool: { ...tool, effect: 'read' },
         writeTool: tool,

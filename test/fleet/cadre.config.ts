@@ -100,7 +100,7 @@ const desk = modelAgent({
   model: 'openai/scripted',
   // Each worker has another release, so a step meets new instructions whenever it moves.
   instructions: `Handle the request. Release ${randomUUID()}`,
-  agents: [booker],
+  agents: [{ agent: booker, allowWritesAfterUntrusted: true }],
   memory: { per: 'customer' },
   tools: {
     count: {
