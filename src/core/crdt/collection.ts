@@ -3,7 +3,7 @@ import { sha256 } from '@noble/hashes/sha2';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { type FieldProblem, type Json, canonicalJson, isRecord, jsonBytes } from '../values/json';
 import type { Dot } from './causal-context';
-import { type Effect, NO_SIBLINGS, type Writing } from './crdt-type';
+import { type EntryChange, NO_SIBLINGS, type Writing } from './crdt-type';
 import { listOldest } from './entry-index';
 import { type Entries, isSameDot } from './sibling';
 
@@ -35,16 +35,16 @@ export function elementKey(value: Json): string {
  */
 export function put(
   entries: Entries,
-  write: NonNullable<Effect['write']>,
+  write: NonNullable<EntryChange['write']>,
   { maxEntries }: Pick<Writing, 'maxEntries'>,
-): Effect {
+): EntryChange {
   const replaced = entries.get(write.key);
   const tooMany = entries.size + (replaced === undefined ? 1 : 0) - maxEntries;
   const dropped = tooMany > 0 ? listOldest(entries, tooMany, write.key) : [];
   return { write, replaces: [...dropped, [write.key, replaced ?? NO_SIBLINGS]] };
 }
 
-export function remove(entries: Entries, { remove: key, dots }: Removal): Effect | undefined {
+export function remove(entries: Entries, { remove: key, dots }: Removal): EntryChange | undefined {
   const seen = (entries.get(key) ?? NO_SIBLINGS).filter((one) => dots.some((dot) => isSameDot(dot, one)));
   return seen.length === 0 ? undefined : { replaces: [[key, seen]] };
 }

@@ -10,7 +10,7 @@ export interface CrdtType<Operation = unknown, Value extends Json | undefined = 
   /** Returns the problems of `operation`. The list is empty if it can be applied. */
   readonly problems: (operation: unknown) => FieldProblem[];
   /** Returns the changes that `operation` makes to `entries`, or undefined if there are none. Pure. */
-  effect(entries: Entries, operation: Operation, on: Writing): Effect | undefined;
+  effect(entries: Entries, operation: Operation, on: Writing): EntryChange | undefined;
   /** Returns true if an entry may contain `value`. Default: any JSON is allowed. */
   readonly stores?: (value: unknown) => boolean;
   /** Returns the value that the entries represent. Pure. */
@@ -26,7 +26,7 @@ export interface Writing {
 }
 
 /** The changes that an operation makes to entries. */
-export interface Effect {
+export interface EntryChange {
   /** The new value. Absent if the operation only removes. */
   readonly write?: { readonly key: string; readonly value: Json; readonly term?: number };
   /** The siblings that the operation replaces or removes, by key. */

@@ -21,7 +21,7 @@ import {
   unionOf,
   without,
 } from './causal-context';
-import type { Effect } from './crdt-type';
+import type { EntryChange } from './crdt-type';
 import { setEntry } from './entry-index';
 import { type HybridTime } from './hybrid-clock';
 import { type Entries, type Sibling, byDot, dotOf, isSameDot } from './sibling';
@@ -68,7 +68,7 @@ export function entriesAt({ crdts }: Knowledge, { type, name }: Place): Entries 
 /** Returns the delta of one operation. */
 export function deltaOf(
   { type, name }: Place,
-  { write, replaces }: Effect,
+  { write, replaces }: EntryChange,
   dot: Dot,
   [ms, logical]: HybridTime,
 ): Knowledge {

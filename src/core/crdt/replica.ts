@@ -14,7 +14,7 @@ import {
   versionVector,
 } from './causal-context';
 import { findConflict } from './conflict';
-import type { CrdtType, Effect } from './crdt-type';
+import type { CrdtType, EntryChange } from './crdt-type';
 import { CLOCK_START, type HybridTime, later, tick } from './hybrid-clock';
 import {
   type Knowledge,
@@ -154,7 +154,7 @@ export class ReplicaState {
    * Makes one write under the next dot, and returns its delta. `time`: the time of the written value. Default: now.
    * @internal
    */
-  write(place: Place, effect: Effect, now: number, time?: HybridTime): Knowledge {
+  write(place: Place, effect: EntryChange, now: number, time?: HybridTime): Knowledge {
     this.time = tick(this.time, now);
     const delta = deltaOf(place, effect, [this.id, nextCounter(this.context, this.id)], time ?? this.time);
     join(this.knowledge, delta);
@@ -204,7 +204,7 @@ export function keepsConcurrent({ type }: Place): boolean {
   return type === 'orMap' || type === 'mvRegister';
 }
 
-function keeping(effect: Effect, stays: (sibling: Sibling) => boolean): Effect {
+function keeping(effect: EntryChange, stays: (sibling: Sibling) => boolean): EntryChange {
   const replaces = [...effect.replaces].map(
     ([key, siblings]) =>
       [key, key === effect.write?.key ? siblings.filter((one) => !stays(one)) : siblings] as const,

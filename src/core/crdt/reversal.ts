@@ -10,7 +10,7 @@
  */
 import { canonicalJson } from '../values/json';
 import { elementKey, isRemoval } from './collection';
-import type { Effect } from './crdt-type';
+import type { EntryChange } from './crdt-type';
 import type { HybridTime } from './hybrid-clock';
 import { type Knowledge, type Place, join, noKnowledge } from './knowledge';
 import type { Operation, ReplicaState } from './replica';
@@ -144,7 +144,7 @@ function reverseKey(replica: ReplicaState, reversal: KeyReversal, now: number): 
   const removal = replica.write(reversal, { replaces: [[key, own]] }, now);
   const restore = (one: Sibling): Knowledge => {
     const term = one[5] === undefined ? {} : { term: one[5] };
-    const effect: Effect = { write: { key, value: valueOf(one), ...term }, replaces: [] };
+    const effect: EntryChange = { write: { key, value: valueOf(one), ...term }, replaces: [] };
     return replica.write(reversal, effect, now, timeOfWrite(one));
   };
   // A concurrent write has replaced the earlier values too. In a set they are equal, and must outlast its undo.

@@ -5,7 +5,7 @@
  */
 import { inputInvalid } from '../../errors/failures';
 import { type FieldProblem, type Json, isRecord } from '../../values/json';
-import { type CrdtType, type Effect, NO_SIBLINGS, type Writing } from '../crdt-type';
+import { type CrdtType, type EntryChange, NO_SIBLINGS, type Writing } from '../crdt-type';
 import { type Entries, newest, valueOf } from '../sibling';
 
 /** Adds `by`, a whole number other than 0. A G-Counter accepts only positive numbers. */
@@ -58,7 +58,7 @@ function addTo(
   { dot: [replica] }: Writing,
   add: (total: Json) => Json,
   nothing: Json,
-): Effect {
+): EntryChange {
   const mine = entries.get(replica) ?? NO_SIBLINGS;
   const total = mine.length === 0 ? nothing : valueOf(newest(mine));
   const value = add(total);

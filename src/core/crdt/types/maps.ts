@@ -13,7 +13,7 @@ import {
   termProblems,
   valueProblems,
 } from '../collection';
-import { type CrdtType, type Effect, NO_SIBLINGS, type Writing } from '../crdt-type';
+import { type CrdtType, type EntryChange, NO_SIBLINGS, type Writing } from '../crdt-type';
 import { type Entries, type Sibling, inOrder, valueOf, winner } from '../sibling';
 import { isStale } from './registers';
 import { omitUndefined } from '../../values/omit-undefined';
@@ -45,7 +45,7 @@ function settingEffect(
   entries: Entries,
   operation: MapAssignment | Removal,
   on: Writing,
-): Effect | undefined {
+): EntryChange | undefined {
   if (isRemoval(operation)) return remove(entries, operation);
   const { set: key, value, term } = operation;
   if (isStale(entries.get(key) ?? NO_SIBLINGS, term)) return undefined;

@@ -4,7 +4,7 @@
  */
 import { type FieldProblem, type Json, isRecord } from '../../values/json';
 import { termProblems, valueProblems } from '../collection';
-import { type CrdtType, type Effect, NO_SIBLINGS } from '../crdt-type';
+import { type CrdtType, type EntryChange, NO_SIBLINGS } from '../crdt-type';
 import { type Entries, type Sibling, termOf, valueOf, winner } from '../sibling';
 import { omitUndefined } from '../../values/omit-undefined';
 
@@ -35,7 +35,7 @@ export const mvRegister: CrdtType<Assignment, Json[]> = {
   value: (entries) => (entries.get(KEY) ?? NO_SIBLINGS).map(valueOf),
 };
 
-function assign(entries: Entries, { assign: value, term }: Assignment): Effect | undefined {
+function assign(entries: Entries, { assign: value, term }: Assignment): EntryChange | undefined {
   const seen = entries.get(KEY) ?? NO_SIBLINGS;
   if (isStale(seen, term)) return undefined;
   return { write: { key: KEY, value, ...omitUndefined({ term }) }, replaces: [[KEY, seen]] };
