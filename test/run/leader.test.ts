@@ -30,7 +30,11 @@ const tasks = [
   defineTask({ ...common, name: 'called', run: (_input, { call }) => call(token, {}) }),
   defineTask({ ...common, name: 'replaced', plan: () => step(replaceable, {}) }),
   defineTask({ ...common, name: 'failing', plan: () => step(unique, {}) }),
-  defineTask({ ...common, name: 'tied', plan: () => step([yes, no], {}) }),
+  defineTask({
+    ...common,
+    name: 'split',
+    plan: () => step([yes, yes, no], {}, { quorum: 'unanimous', requireQuorum: false }),
+  }),
 ];
 const folder = mkdtempSync(join(tmpdir(), 'cadre-leader-'));
 const artifacts = new FileArtifactStore(folder);
@@ -89,7 +93,7 @@ describe('a task from defineTask', () => {
       });
       expect(await run('called')).toMatchObject({ result: 7, visits: [] });
       expect(await run('replaced')).toMatchObject({ result: 7, visits: [] });
-      expect(await run('tied')).toMatchObject({
+      expect(await run('split')).toMatchObject({
         result: { choice: 'yes', by: 'leader', term: 7 },
         visits: [],
       });

@@ -57,8 +57,7 @@ const pair = defineTask({
   name: 'pair',
   description: 'Votes',
   input: z.string(),
-  run: (seats, { call }) =>
-    call([doubter, ...voters.slice(0, 1)], seats, { quorum: 'unanimous', requireQuorum: true }),
+  run: (seats, { call }) => call([doubter, ...voters.slice(0, 1)], seats, { quorum: 'unanimous' }),
 });
 const careful = defineTask({
   name: 'careful',
@@ -123,11 +122,15 @@ test('a majority decides although two voters fail', async () => {
   expect(await vote('ssxxs')).toMatchObject({ choice: 'ship', by: 'quorum' });
 });
 
-test('a vote fails if it misses a required quorum', async () => {
-  expect(await vote('sssww', { quorum: 'twoThirds', requireQuorum: true })).toMatchObject(
+test('a vote fails if it misses the quorum that it names', async () => {
+  expect(await vote('sssww', { quorum: 'twoThirds' })).toMatchObject(
     undecided('needs 4 equal ballots of 5 (twoThirds), and got: 3 for "ship", 2 for "wait"'),
   );
-  expect(warn).not.toHaveBeenCalledWith(expect.anything(), { code: 'CADRE_QUORUM_NOT_REQUIRED' });
+});
+
+test('a tie fails, even with `requireQuorum: false`', async () => {
+  for (const options of [{}, { requireQuorum: false }])
+    expect(await vote('sswwx', options)).toMatchObject(undecided('a tie: 2 for "ship", 2 for "wait"'));
 });
 
 test('a voter does not complete a required quorum as the fallback of another voter', async () => {
@@ -140,10 +143,12 @@ test('one fallback does not complete a required quorum for two voters', async ()
   await expect(task.result()).rejects.toMatchObject(undecided('needs 2 equal ballots of 2'));
 });
 
-test('a quorum that is not required leaves the decision to the most ballots, and warns once', async () => {
+test('a quorum that is not required leaves the decision to the most ballots', async () => {
   for (const seats of ['sssww', 'sssxx'])
-    expect(await vote(seats, { quorum: 'unanimous' })).toMatchObject({ choice: 'ship', by: 'leader' });
-  expect(warn.mock.calls.filter(([text]) => String(text).includes('`requireQuorum: true`'))).toHaveLength(1);
+    expect(await vote(seats, { quorum: 'unanimous', requireQuorum: false })).toMatchObject({
+      choice: 'ship',
+      by: 'leader',
+    });
 });
 
 test('the default time limit is the longest attempt of a voter', async () => {
@@ -169,9 +174,9 @@ test('a lost `Promise.any` names its causes', async () => {
 
 test('a vote warns only if its ballots are objects without `choice` that all differ', async () => {
   const warnings = async (panel: keyof typeof panels, write: (text: string) => unknown) => {
-    await (
-      await cadre.client.start<typeof review>('review', { panel, outputs: ['a', 'b'].map(write) })
-    ).result();
+    const outputs = ['a', 'b'].map(write);
+    const task = await cadre.client.start<typeof review>('review', { panel, outputs });
+    await expect(task.result()).rejects.toMatchObject(undecided('a tie'));
     return warn.mock.calls.map(([text]) => String(text)).filter((text) => text.includes('all differ'));
   };
   expect(await warnings('loose', (text) => text)).toEqual([]);

@@ -14,7 +14,6 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { MAP_WORKFLOW } from '../../core/naming/names';
 import { MAP_POLICY } from '../../core/delegation/map';
 import { warnOfLimitedVoters } from '../election/role-limits';
-import { warnOfLooseQuorum } from '../election/warn-of-quorum';
 
 export interface CallDependencies {
   readonly agents: ReadonlyMap<string, AnyAgent>;
@@ -55,7 +54,6 @@ export async function prepareCalls(
     const message = problem.message.replace(/`?steps\[0\]\.([\w.]+)`?/, `\`$1\` of the call "${step.id}"`);
     throw new CadreError(problem.code === 'UnknownAgent' ? 'AgentUnknown' : 'CallInvalid', message);
   }
-  warnOfLooseQuorum(ofAgents, agents);
   warnOfLimitedVoters(ofAgents, agents);
   const calls: Step[] = [];
   for (let start = 0; start < added.length; start += WRITES_AT_ONCE) {

@@ -1,8 +1,8 @@
 import { budgetReached } from '../../core/budget/budget';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord, shownJson } from '../../core/values/json';
-import type { ArbitrateOutcome, ArbitrateRequest } from '../../core/election/leader-requests';
-import { type CastBallot, ballotOf, ballotsNeeded, dependsOnAbsent, tallyOf } from '../../core/task/vote';
+import type { ArbitrateOutcome, ArbitrateRequest, VoteRule } from '../../core/election/leader-requests';
+import { type CastBallot, ballotOf, ballotsNeeded, requiresQuorum, tallyOf } from '../../core/task/vote';
 import { type LeaderActivity, type LeaderDependencies, leaderActivity } from './leader-activity';
 import { inputSteps } from '../../core/task/step-inputs';
 import { loadInput } from '../agent-activity';
@@ -22,7 +22,7 @@ export function arbitrateActivity(
     if (request.short !== undefined) throw budgetReached(request.short);
     warnOfSplitBallots(request, dependencies.agents);
     if (!leaderAgents.has('arbiter')) return plurality(request);
-    checkRequiredQuorum(request);
+    if (request.rule?.requireQuorum === true) throw missedQuorum(request, request.rule);
     const role = makeArbiterRole(request);
     const input = await makeArbitersInput(request, dependencies);
     const { output, by } = await leaderAgents.ask('arbiter', input, role, listUntrustedBallots(request));
@@ -76,36 +76,30 @@ function arbitersChoice(output: unknown, { choices }: ArbitrateRequest): Choice 
 }
 
 /**
- * Returns the answer with the most ballots. In a tie, the earliest voter's answer wins. Throws VoteUndecided if the vote
- * requires its quorum, has no ballots, or might have ended differently with the missing ones.
+ * Returns the answer with the most ballots. Throws VoteUndecided if the vote requires its quorum, has no ballots, is
+ * tied, or might have ended differently with the missing ballots.
  */
 export function plurality(request: ArbitrateRequest): Choice {
   const { ballots, why, rule } = request;
   const [first, second] = tallyOf(ballots);
   if (first === undefined) throw undecided(`No voter returned a valid answer (${why})`, request);
-  checkRequiredQuorum(request);
+  if (rule !== undefined && requiresQuorum(rule)) throw missedQuorum(request, rule);
+  const voters = rule?.voters ?? ballots.length;
+  const tally = formatTally(ballots, voters);
+  const margin = first.ballots - (second?.ballots ?? 0);
+  if (margin === 0)
+    throw undecided(`The vote is a tie: ${tally}. Add a voter, or an agent named "arbiter"`, request);
   // A program that sets a time limit has chosen to decide without the slow voters.
   const isCutOffOnPurpose = why === 'timeLimit' && rule?.timeLimit !== undefined;
-  if (rule !== undefined && !isCutOffOnPurpose && dependsOnAbsent(rule.voters, ballots)) {
-    const tally = formatTally(ballots, rule.voters);
+  if (!isCutOffOnPurpose && voters - ballots.length >= margin)
     throw undecided(`The missing ballots could have changed the result of the vote: ${tally}`, request);
-  }
-  const tied = second?.ballots === first.ballots;
-  const votes = countOf(first.ballots, 'ballot');
-  return {
-    choice: first.choice,
-    by: 'leader',
-    isTrusted: true,
-    reason: tied ? `tie with ${votes} each: the earliest voter's answer wins` : `most ballots: ${votes}`,
-  };
+  const reason = `most ballots: ${countOf(first.ballots, 'ballot')}`;
+  return { choice: first.choice, by: 'leader', isTrusted: true, reason };
 }
 
-function checkRequiredQuorum(request: ArbitrateRequest): void {
-  const { ballots, rule } = request;
-  if (rule?.requireQuorum !== true) return;
-  const { voters, quorum = 'majority' } = rule;
+function missedQuorum(request: ArbitrateRequest, { voters, quorum = 'majority' }: VoteRule): CadreError {
   const needed = `${ballotsNeeded(quorum, voters)} equal ballots of ${voters} (${quorum})`;
-  throw undecided(`The vote needs ${needed}, and got: ${formatTally(ballots, voters)}`, request);
+  return undecided(`The vote needs ${needed}, and got: ${formatTally(request.ballots, voters)}`, request);
 }
 
 function formatTally(ballots: readonly CastBallot[], voters: number): string {

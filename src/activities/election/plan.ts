@@ -15,7 +15,6 @@ import { rosterAgents } from './roster';
 import { candidatesOf, planWithoutPlanner } from './without-planner';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { planFunction } from '../run/function-plan';
-import { warnOfLooseQuorum } from './warn-of-quorum';
 import type { Roster } from '../../core/attempt/policy';
 import type { Role } from './role';
 import { warnOfLimitedVoters } from './role-limits';
@@ -58,7 +57,6 @@ export async function planDefinedTask(
 /** Checks a plan that will run, and warns of its votes. */
 function acceptPlan(output: unknown, dependencies: LeaderDependencies): CheckedPlan {
   const checked = checkPlan(output, dependencies);
-  warnOfLooseQuorum(checked.plan.steps, dependencies.agents);
   warnOfLimitedVoters(checked.plan.steps, dependencies.agents);
   return checked;
 }

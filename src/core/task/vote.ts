@@ -17,8 +17,8 @@ export interface Vote {
   /** The share of all voters whose agreement ends the vote. Default `majority`. */
   readonly quorum?: Quorum;
   /**
-   * Fails the vote with VoteUndecided if it misses its quorum. Default false: the team's arbiter decides. Without one,
-   * the choice with the most ballots wins, unless the missing ballots could have changed that.
+   * `true`: a vote that misses its quorum fails with VoteUndecided. `false`: the team's arbiter decides it, or without
+   * one the most ballots. Default: true if you set `quorum` and the team has no arbiter. Only an arbiter decides a tie.
    */
   readonly requireQuorum?: boolean;
   /** The valid answers, 2 to 25. Default: any answer is valid. */
@@ -148,19 +148,9 @@ export function tallyOf(ballots: readonly CastBallot[]): Tally[] {
   return [...counts.values()].sort((a, b) => b.ballots - a.ballots);
 }
 
-/** Returns true if the voters without a ballot could have made another choice win. Ties go as in {@link tallyOf}. */
-export function dependsOnAbsent(voters: number, cast: readonly CastBallot[]): boolean {
-  const ballots = cast.map(({ countsAs, ...ballot }) => ({ ...ballot, choice: countsAs ?? ballot.choice }));
-  const [winner, ...others] = tallyOf(ballots);
-  if (winner === undefined) return true;
-  const everyone = Array.from({ length: voters }, (_, index) => index + 1);
-  const absent = everyone.filter((voter) => !ballots.some((ballot) => ballot.voter === voter));
-  // A list that contains the winner represents a choice that has no ballot yet.
-  const rivals = [...others.map(({ choice }) => choice), [winner.choice]];
-  return rivals.some((choice) => {
-    const [best] = tallyOf([...ballots, ...absent.map((voter) => ({ voter, agent: '', choice }))]);
-    return !sameChoice(best?.choice, winner.choice);
-  });
+/** Returns true if the most ballots cannot decide a vote that misses its quorum. */
+export function requiresQuorum({ quorum, requireQuorum }: Pick<Vote, 'quorum' | 'requireQuorum'>): boolean {
+  return requireQuorum ?? quorum !== undefined;
 }
 
 export type Verdict =

@@ -446,8 +446,6 @@ describe('deciding a vote', () => {
 
   test.each([
     [['b', 'a', 'a'], 'a', 'most ballots: 2 ballots'],
-    [['b', 'a', 'a', 'b'], 'b', "tie with 2 ballots each: the earliest voter's answer wins"],
-    [['b', 'a'], 'b', "tie with 1 ballot each: the earliest voter's answer wins"],
     [['b'], 'b', 'most ballots: 1 ballot'],
   ])('with the ballots %j chooses %j', async (given, choice, reason) => {
     expect(await end('arbitrate', request(undefined, ...given))).toEqual({
@@ -463,8 +461,15 @@ describe('deciding a vote', () => {
     ['the default time limit has cut off four of five', ['a'], { voters: 5 }, false],
     ['the program has set that time limit', ['a'], { voters: 5, timeLimit: 1000 }, true],
     ['that vote requires its quorum', ['a'], { voters: 5, timeLimit: 1000, requireQuorum: true }, false],
-    ['the missing ballot could only tie with an earlier voter', ['a', 'a', 'b'], { voters: 4 }, true],
-    ['the missing ballot could win such a tie', ['b', 'a', 'a'], { voters: 4 }, false],
+    ['the missing ballot could make a tie', ['a', 'a', 'b'], { voters: 4 }, false],
+    ['the missing ballot could not make a tie', ['a', 'a', 'a', 'b'], { voters: 5 }, true],
+    [
+      'the program has set the limit, and the vote is a tie',
+      ['a', 'b'],
+      { voters: 5, timeLimit: 1000 },
+      false,
+    ],
+    ['the vote names its quorum', ['a', 'a', 'b'], { voters: 3, quorum: 'unanimous' }, false],
     ['the missing ballots could elect a new choice', ['a', 'a'], { voters: 5 }, false],
   ])('after its time, if %s', async (_situation, given, rule, decides) => {
     const ended = await end('arbitrate', { ...request(undefined, ...given), why: 'timeLimit', rule });

@@ -596,7 +596,7 @@ test.concurrent.each(FORGED.map(([what], index) => [what, index] as const))(
 const vote = (agents: string[], more: object = {}): object => ({
   id: 'v',
   instruction: 'yes or no?',
-  vote: { agents, quorum: 'majority', choices: ['yes', 'no'], ...more },
+  vote: { agents, choices: ['yes', 'no'], ...more },
 });
 
 test.concurrent('a vote whose voters all wait is decided by the leader when its time is over', async () => {

@@ -91,6 +91,8 @@ const vote = (id: string, voters: string[], more: object = {}): Step => ({
 });
 
 describe('a vote', () => {
+  const LOOSE = { quorum: 'unanimous', requireQuorum: false };
+
   test('is decided as soon as there is a quorum, the other ballots are withdrawn, and each is in the log', async () => {
     const steps = [vote('a', ['yes', 'mute', 'yes']), step('b', 'echo', { input: { $output: 'a' } })];
     const { result, of, task } = await run(steps);
@@ -110,8 +112,7 @@ describe('a vote', () => {
   });
 
   test.each([
-    ['a tie', ['yes', 'no'], {}, 'tie', 'yes', /earliest voter's/],
-    ['no quorum', ['no', 'no', 'yes'], { quorum: 'unanimous' }, 'noQuorum', 'no', /most ballots: 2 ballots/],
+    ['no quorum', ['no', 'no', 'yes'], LOOSE, 'noQuorum', 'no', /most ballots: 2 ballots/],
     [
       'the time limit',
       ['no', 'mute', 'mute'],
@@ -120,8 +121,15 @@ describe('a vote', () => {
       'no',
       /most ballots: 1 ballot/,
     ],
-    ['a spoiled ballot', ['no', 'spoiled'], {}, 'noQuorum', 'no', /most ballots/],
-    ['an answer that was no choice', ['yes', 'no'], { choices: ['yes', 'maybe'] }, 'noQuorum', 'yes', /most/],
+    ['a spoiled ballot', ['no', 'no', 'spoiled'], LOOSE, 'noQuorum', 'no', /most ballots/],
+    [
+      'an answer that was no choice',
+      ['yes', 'yes', 'no'],
+      { ...LOOSE, choices: ['yes', 'maybe'] },
+      'noQuorum',
+      'yes',
+      /most/,
+    ],
   ] as const)(
     'with %s is decided by the leader, and the log shows that',
     async (_what, voters, more, why, choice, reason) => {
@@ -133,9 +141,10 @@ describe('a vote', () => {
   );
 
   test.each([
+    ['a tie', ['yes', 'no'], {}],
     ['a spoiled ballot', ['spoiled', 'no'], {}],
     ['an answer that was no choice', ['no', 'yes'], { choices: ['yes', 'maybe'] }],
-  ] as const)('with %s fails if that voter would have won a tie', async (_what, voters, more) => {
+  ] as const)('with %s fails if no choice has a clear lead', async (_what, voters, more) => {
     const { result } = await run([vote('a', [...voters], more)]);
     expect(result).toMatchObject({ details: { failed: { failure: { type: 'VoteUndecided' } } } });
   });

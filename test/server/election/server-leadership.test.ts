@@ -90,7 +90,7 @@ test('a task with two concurrent reassignments and an undecided vote needs no el
         id: 'vote',
         instruction: 'vote',
         needs: [],
-        vote: { agents: ['yes', 'no'], quorum: 'unanimous' as const },
+        vote: { agents: ['yes', 'yes', 'no'], quorum: 'unanimous' as const, requireQuorum: false },
       },
     ];
     const task = await client.start({ goal: 'a goal', plan: { steps } });

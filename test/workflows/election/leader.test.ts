@@ -162,11 +162,13 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
     return fault === 'stale' ? { ...outcome, term: seen - 1 } : outcome;
   }
 
-  /** Lets the mute voters answer if their ballots could change the winner, because that would fail the vote. */
+  /** Lets the mute voters answer if their ballots could change the winner, and breaks a tie. Both would fail the vote. */
   function makeDecidable(voters: string[]): string[] {
     const count = (name: string): number => voters.filter((voter) => voter === name).length;
     const isDecided = Math.abs(count('yes') - count('no')) > count('mute');
-    return isDecided ? voters : voters.map((voter) => (voter === 'mute' ? 'no' : voter));
+    if (isDecided) return voters;
+    if (count('mute') === 0) return [...voters, 'yes'];
+    return makeDecidable(voters.map((voter) => (voter === 'mute' ? 'no' : voter)));
   }
 
   const anyStep = fc.oneof(
@@ -187,7 +189,8 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
   test('ends with its result, its terms never decrease, and its state equals the fold of its log', async () => {
     const seen = new Set<string>();
     // Most random votes have a majority, so a run could miss the arbitration.
-    const tie = { steps: [{ vote: { agents: ['yes', 'no'] } }], faults: [] };
+    const vote = { agents: ['yes', 'yes', 'no'], quorum: 'unanimous', requireQuorum: false };
+    const split = { steps: [{ vote }], faults: [] };
     await fc.assert(
       fc.asyncProperty(anyTask, async (given) => {
         faults = [...given.faults];
@@ -209,7 +212,7 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
         expect(state).toEqual(projection.state);
         expect(state.aggregated?.term).toBe(term);
       }),
-      { ...cases(3, 25), examples: [[tie]] },
+      { ...cases(3, 25), examples: [[split]] },
     );
     const all = ['leaderWorkReturned', 'assigned', 'arbitrationRequested', 'voteDecided', 'ballotSpoiled'];
     if (SOAK) expect([...seen]).toEqual(expect.arrayContaining(all));
