@@ -22,6 +22,7 @@ import {
   type SchedulableTask,
   type ScheduleChange,
   type ScheduleStatus,
+  refuseUnsafeHour,
   scheduleWarning,
 } from '../core/time/schedule';
 import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
@@ -83,7 +84,7 @@ export class Schedules {
 
   /**
    * Creates and updates the schedules of `tasks`, and deletes all other schedules of the team. Paused schedules stay
-   * paused. Safe to repeat. Checks all inputs before the first change. Throws ConfigInvalid, InputTooLarge.
+   * paused. Safe to repeat. Checks all inputs and hours before the first change. Throws ConfigInvalid, InputTooLarge.
    */
   async apply(tasks: readonly SchedulableTask[]): Promise<ScheduleChange[]> {
     await guardOf(this.client)?.checkKey();
@@ -91,6 +92,7 @@ export class Schedules {
     for (const { name, schedule } of tasks) {
       if (schedule === undefined) continue;
       await schedule.checkInput();
+      refuseUnsafeHour(name, schedule.settings, Date.now());
       wanted.set(name, await this.optionsOf(name, schedule.settings));
     }
     const changes = (await this.list(tasks)).map(

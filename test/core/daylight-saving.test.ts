@@ -1,4 +1,4 @@
-import { scheduleWarning } from '../../src/core/time/schedule';
+import { refuseUnsafeHour, scheduleWarning } from '../../src/core/time/schedule';
 
 const NOW = Date.UTC(2025, 0, 10);
 const warn = (cron: string, timeZone: string): string | undefined =>
@@ -26,4 +26,27 @@ test.each([
   ['0 2 * * *', 'Unknown/Zone'],
 ])('"%s" in %s gets no warning', (cron, timeZone) => {
   expect(warn(cron, timeZone)).toBeUndefined();
+});
+
+const check = (cron: string, timeZone: string) => () =>
+  refuseUnsafeHour('bill', { cron, timeZone, input: {} }, NOW);
+
+test.each([
+  ['0 1 * * *', 'America/New_York', 3],
+  ['0 2 * * *', 'America/New_York', 3],
+  ['0 2 8 * *', 'America/New_York', 3],
+  ['30 2 * * SUN', 'Europe/Paris', 3],
+  ['@daily', 'America/Havana', 1],
+])('"%s" in %s is refused, and the hour %i is suggested', (cron, timeZone, hour) => {
+  expect(check(cron, timeZone)).toThrow(`Choose the hour ${hour} `);
+});
+
+test.each([
+  ['0 3 * * *', 'America/New_York'],
+  ['0 2 * * MON-FRI', 'America/New_York'],
+  ['0 2,14 * * *', 'America/New_York'],
+  ['0 2 * * *', 'UTC'],
+  ['@every 15m', 'UTC'],
+])('"%s" in %s is accepted', (cron, timeZone) => {
+  expect(check(cron, timeZone)).not.toThrow();
 });

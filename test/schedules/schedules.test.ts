@@ -60,6 +60,14 @@ test('a wrong input is a type error, and nothing is applied', async () => {
   await expect(schedules.apply([digest({ cron: '0 25 * * *' })])).rejects.toThrow(/"digest" \(0 25 .*Hour/);
 });
 
+test('apply refuses an hour that the clocks repeat, and applies nothing', async () => {
+  const schedule = { ...often, cron: '0 1 * * *', timeZone: 'America/New_York' };
+  const nightly = defineTask({ ...common, name: 'nightly', schedule, run: () => 1 });
+  const schedules = schedulesOf('nightly');
+  await expect(schedules.apply([digest(), nightly])).rejects.toThrow(/may start twice .* the hour 3/);
+  expect(await schedules.list([digest()])).toMatchObject([{ state: 'notApplied' }]);
+});
+
 test('apply writes only differences, keeps a pause, and deletes only schedules of its team', async () => {
   const [schedules, other] = [schedulesOf('shop'), schedulesOf('shop-2')];
   await other.apply([digest()]);

@@ -6,9 +6,17 @@ export interface AffectedStart {
   readonly time: string;
 }
 
+/** Local times between which the clocks jump, as if they were times in UTC. */
+interface ClockChange {
+  readonly before: number;
+  readonly after: number;
+}
+
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 const DAYS_AHEAD = 366;
+/** Each date falls on each weekday within this time. */
+const DAYS_OF_CYCLE = 12 * 366;
 const MONTHS = ['', 'jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
 const SHORTHANDS: Readonly<Record<string, string>> = {
@@ -22,12 +30,47 @@ const SHORTHANDS: Readonly<Record<string, string>> = {
 
 /** Returns the first affected start of each change in the year after `now`. Hourly schedules lose no day, so they have none. */
 export function listAffectedStarts(cron: string, timeZone: string, now: number): AffectedStart[] {
+  return findAffectedStarts(splitFields(cron), listClockChanges(timeZone, now, DAYS_AHEAD));
+}
+
+/**
+ * Returns the affected starts of an expression with at most one start per day, and the next hour at which none is
+ * affected. Returns undefined for all other expressions.
+ */
+export function findUnsafeHour(
+  cron: string,
+  timeZone: string,
+  now: number,
+): { readonly starts: AffectedStart[]; readonly safeHour: number | undefined } | undefined {
+  const fields = splitFields(cron);
+  const [hour, ...otherHours] = listValues(fields[1] ?? '', 24);
+  if (hour === undefined || otherHours.length > 0 || listValues(fields[0] ?? '', 60).length > 1)
+    return undefined;
+  const changes = listClockChanges(timeZone, now, DAYS_OF_CYCLE);
+  const starts = findAffectedStarts(fields, changes);
+  if (starts.length === 0) return undefined;
+  const laterHours = Array.from({ length: 23 }, (_, index) => (hour + index + 1) % 24);
+  const isSafe = (one: number): boolean =>
+    findAffectedStarts(fields.with(1, String(one)), changes).length === 0;
+  return { starts, safeHour: laterHours.find(isSafe) };
+}
+
+/** Returns the fields from the minute on. */
+function splitFields(cron: string): string[] {
   const fields = (SHORTHANDS[cron.trim()] ?? cron).trim().toLowerCase().split(/\s+/);
   // An expression with seven fields starts with the second.
-  const [minute = '', hour = '', day = '', month = '', weekday, year = '*'] =
-    fields.length === 7 ? fields.slice(1) : fields;
+  return fields.length === 7 ? fields.slice(1) : fields;
+}
+
+/** Returns the numbers below `count` that `field` matches. */
+function listValues(field: string, count: number): number[] {
+  return Array.from({ length: count }, (_, value) => value).filter((value) => matchesField(field, value, 0));
+}
+
+function findAffectedStarts(fields: readonly string[], changes: readonly ClockChange[]): AffectedStart[] {
+  const [minute = '', hour = '', day = '', month = '', weekday, year = '*'] = fields;
   if (weekday === undefined) return [];
-  if (Array.from({ length: 24 }).every((_, one) => matchesField(hour, one, 0))) return [];
+  if (listValues(hour, 24).length === 24) return [];
   const matches = (local: Date): boolean =>
     matchesField(minute, local.getUTCMinutes(), 0) &&
     matchesField(hour, local.getUTCHours(), 0) &&
@@ -36,7 +79,7 @@ export function listAffectedStarts(cron: string, timeZone: string, now: number):
     matchesField(year, local.getUTCFullYear(), 2000) &&
     (matchesField(weekday, local.getUTCDay(), 0, WEEKDAYS) ||
       (local.getUTCDay() === 0 && /(^|[,-])7(,|$)/.test(weekday)));
-  return listClockChanges(timeZone, now).flatMap(({ before, after }): AffectedStart[] => {
+  return changes.flatMap(({ before, after }): AffectedStart[] => {
     const first = Math.min(before, after);
     const length = Math.abs(after - before) / MINUTE;
     const start = Array.from({ length }, (_, index) => new Date(first + index * MINUTE)).find(matches);
@@ -58,12 +101,11 @@ function matchesField(field: string, value: number, lowest: number, names: reado
   });
 }
 
-/** Returns the local times between which the clocks jump, as if they were times in UTC. */
-function listClockChanges(timeZone: string, now: number): { before: number; after: number }[] {
+function listClockChanges(timeZone: string, now: number, days: number): ClockChange[] {
   const offsetAt = makeOffsetReader(timeZone);
-  const changes: { before: number; after: number }[] = [];
+  const changes: ClockChange[] = [];
   const start = now - (now % MINUTE);
-  for (let day = start; day < start + DAYS_AHEAD * DAY; day += DAY) {
+  for (let day = start; day < start + days * DAY; day += DAY) {
     const offset = offsetAt(day);
     if (offsetAt(day + DAY) === offset) continue;
     let [early, late] = [day, day + DAY];

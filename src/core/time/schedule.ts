@@ -1,5 +1,6 @@
 import type { Budget } from '../budget/budget';
-import { listAffectedStarts } from './daylight-saving';
+import { CadreError } from '../errors/failures';
+import { type AffectedStart, findUnsafeHour, listAffectedStarts } from './daylight-saving';
 import type { TaskScope } from '../task/task-scope';
 
 /** Times at which Temporal starts a task. */
@@ -64,9 +65,25 @@ export function scheduleWarning(status: ScheduleStatus, now: number): string | u
     return `The schedule of "${task}" ${REASONS[pending]}. Run \`cadre schedules apply\`.`;
   if (state !== 'active') return undefined;
   if (nextAt === undefined) return `The schedule of "${task}" matches no future time. Correct its \`cron\`.`;
-  const effects = listAffectedStarts(cron, timeZone, now).map(
-    ({ kind, time }) => `${CLOCK_EFFECTS[kind]} at ${time}`,
-  );
-  if (effects.length === 0) return undefined;
-  return `The schedule of "${task}" ${effects.join(' and ')}, because of daylight saving time in ${timeZone}. Choose another hour, or the time zone UTC.`;
+  const starts = listAffectedStarts(cron, timeZone, now);
+  if (starts.length === 0) return undefined;
+  return `${describeStarts(task, timeZone, starts)}. Choose another hour, or the time zone UTC.`;
+}
+
+/** Throws ConfigInvalid if daylight saving time would skip or repeat the only start of a day. */
+export function refuseUnsafeHour(
+  task: string,
+  { cron, timeZone }: DeclaredSchedule['settings'],
+  now: number,
+): void {
+  const unsafe = findUnsafeHour(cron, timeZone, now);
+  if (unsafe === undefined) return;
+  const hour = unsafe.safeHour === undefined ? 'another hour' : `the hour ${unsafe.safeHour}`;
+  const problem = describeStarts(task, timeZone, unsafe.starts.slice(0, 2));
+  throw new CadreError('ConfigInvalid', `${problem}. Choose ${hour} in its \`cron\`, or the time zone UTC`);
+}
+
+function describeStarts(task: string, timeZone: string, starts: readonly AffectedStart[]): string {
+  const effects = starts.map(({ kind, time }) => `${CLOCK_EFFECTS[kind]} at ${time}`);
+  return `The schedule of "${task}" ${effects.join(' and ')}, because of daylight saving time in ${timeZone}`;
 }
