@@ -10,6 +10,7 @@ export function parseJsonOption(option: string, text: string): unknown {
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const what = isFile ? `The file ${text} of ${option}` : option;
-    throw new CadreError('InputInvalid', `${what} is not JSON: ${reason}`, { cause });
+    const problem = cause instanceof RangeError ? 'cannot be read' : 'is not JSON';
+    throw new CadreError('InputInvalid', `${what} ${problem}: ${reason}`, { cause });
   }
 }

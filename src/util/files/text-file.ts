@@ -9,10 +9,10 @@
  *
  * Line ends become `\n`, and a byte-order mark is removed. To edit a file, use `encoded-text.ts`, which keeps both.
  */
-import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import type * as jschardet from 'jschardet';
 import { parseWithPosition } from './json-syntax';
+import { readLimitedFile } from './read-limited';
 
 export type DecodedText =
   | {
@@ -24,6 +24,9 @@ export type DecodedText =
       readonly unreadable: number;
     }
   | { readonly kind: 'binary' };
+
+/** Size limit of an input, a plan, a saga or a file with settings. */
+const TEXT_MAXIMUM_MIB = 16;
 
 const UTF_8 = 'UTF-8';
 const UTF_16 = 'UTF-16';
@@ -109,10 +112,10 @@ export function unicodeText(bytes: Uint8Array): string {
 
 /**
  * Returns the text of a file in UTF-8 or UTF-16. Throws the errors of the file system and of
- * {@link unicodeText}.
+ * {@link unicodeText}, and RangeError for a file above 16 MiB.
  */
 export function readTextFile(path: string): string {
-  return unicodeText(readFileSync(path));
+  return unicodeText(readLimitedFile(path, TEXT_MAXIMUM_MIB));
 }
 
 /** Parses a JSON file. Throws the errors of {@link readTextFile} and {@link parseJson}. */

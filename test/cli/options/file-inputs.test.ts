@@ -1,5 +1,5 @@
 // Every kind of file that a user gives to Cadre, as editors and Windows programs save it.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readFileOption } from '../../../src/cli-kit/options/file-option';
 import { parseJsonOption } from '../../../src/cli-kit/options/json-option';
@@ -92,4 +92,10 @@ describe.each(INPUTS)('%s', (_what, name, text, read) => {
     const outcome = await readSaved(Buffer.from(text, 'latin1')).catch(String);
     expect(outcome).toMatch(new RegExp(`${TEXT}|save it as UTF-8|"garbled":true`));
   });
+});
+
+test.each(INPUTS.slice(0, 3))('%s refuses a huge file by its size', async (_what, name, text, read) => {
+  const path = folder.write(name, text);
+  truncateSync(path, 3 * 1024 ** 3);
+  await expect((async () => read(path))()).rejects.toThrow('too large: the limit is');
 });
