@@ -57,7 +57,10 @@ export class Installation extends Site {
   /** Starts `cadre eval`. It has its own team name, so no other worker can continue the evaluation. */
   startEvaluation(id?: string): Serving {
     const command = `eval cases.csv --task greet --at-once 1 --config ${CONFIG} --cadre trial --json`;
-    return this.serve([CLI, ...command.split(' '), ...(id === undefined ? [] : ['--id', id])], 'SIGKILL');
+    return this.serve(
+      [CLI, ...command.split(' '), ...(id === undefined ? [] : ['--id', id, '--allow-writes'])],
+      'SIGKILL',
+    );
   }
 
   private linkPackages(): void {

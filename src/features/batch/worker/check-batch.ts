@@ -9,6 +9,7 @@ import type { TaskView } from '../client/row-meanings';
 import { lineOf } from '../client/stored-rows';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { CadreError, isCadreError } from '../../../core/errors/failures';
+import type { Plan } from '../../../core/task/plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { rowFileField } from './row-file-field';
 import { NO_STORE } from '../../../storage/store-file';
@@ -87,6 +88,22 @@ export function viewOfTask(task: Task, artifacts: ArtifactStore): TaskView {
       }
     },
   };
+}
+
+/** Returns the plan of each valid row. A task with `run` has none. */
+export async function* planRows(
+  task: Task,
+  inputs: AsyncIterable<unknown>,
+  format: TableFormat,
+): AsyncGenerator<Plan> {
+  if (task.plan === undefined) return;
+  for await (const input of inputs) {
+    try {
+      yield await planOf(task, inputOf(task, input, format));
+    } catch {
+      // `checkRows` reports an invalid row.
+    }
+  }
 }
 
 function inputOf(task: Task, row: unknown, { fromTable, decimals, dateOrders }: TableFormat): unknown {

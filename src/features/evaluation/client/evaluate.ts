@@ -208,7 +208,9 @@ class EvaluationRun {
     const id = `${evaluation}.${batchId({ task: 'judge', ranges: given.rows.ranges })}`;
     await judgeList(client.artifacts, root).add(id, (other) => other === id);
     const known = await new BatchIndex(client).requireOwn(id);
-    const { budget } = this.batchOptions;
+    // A new batch of the judge shares the limits with which the task has run.
+    const shared = known ? undefined : (await new BatchIndex(client).byId(evaluation))?.input.budget?.given;
+    const budget = shared ? { ...shared, ...this.batchOptions.budget } : this.batchOptions.budget;
     const elapsed = Date.now() - this.began;
     const batch = await this.start(
       { ...given, id, names: [], ...omitUndefined({ known }) },
