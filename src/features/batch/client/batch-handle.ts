@@ -1,3 +1,4 @@
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { temporal as proto } from '@temporalio/proto';
 import {
@@ -223,7 +224,9 @@ export class BatchHandle implements AsyncIterable<RowResult> {
    */
   cancel(options: { readonly undo: true }): Promise<UndoReport>;
   cancel(options?: { readonly undo?: boolean }): Promise<void>;
-  async cancel({ undo = false }: { readonly undo?: boolean } = {}): Promise<UndoReport | void> {
+  async cancel(options: { readonly undo?: boolean } = {}): Promise<UndoReport | void> {
+    refuseUnknownOptions('batch.cancel', options, { undo: true });
+    const { undo = false } = options;
     if (undo) refuseMapped(this.id, this.input.mapped?.by);
     await this.workflow.cancel();
     if (this.input.version === 1) await this.cancelOldTasks();

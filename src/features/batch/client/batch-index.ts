@@ -88,6 +88,21 @@ export class BatchIndex {
     return value === undefined ? undefined : this.ownById(value);
   }
 
+  /** Lists the batches of the last `limit` starts under a name, newest first. */
+  async *listByName(name: string, limit: number): AsyncGenerator<KnownBatch> {
+    const key = `name ${name}`;
+    const { number: last } = await this.last(key);
+    const seen = new Set<string>();
+    for (let number = last; number > Math.max(0, last - limit); number -= 1) {
+      const content = await this.client.artifacts.recall(this.recordOf(key, number));
+      const id = content && Buffer.from(content).toString();
+      if (id === undefined || seen.has(id)) continue;
+      seen.add(id);
+      const known = await this.ownById(id);
+      if (known !== undefined) yield known;
+    }
+  }
+
   async add(id: string, input: BatchInput, names: readonly string[]): Promise<void> {
     await Promise.all([
       this.noteTeam(id, input),

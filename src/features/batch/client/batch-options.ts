@@ -17,7 +17,7 @@ export interface BatchOptions extends TaskScope {
   readonly id?: string;
   /** Largest number of rows that run at the same time. Default 50, or 4 if the team has a local model; 1 to 1,000. */
   readonly atOnce?: number;
-  /** Limits for all rows together. */
+  /** Limits for all rows together. A continued batch keeps each limit that this does not change. */
   readonly budget?: Budget;
   /** Runs the failed rows again, and applies changed rows like `update`. Completed steps run again only if they were undone. Default false. */
   readonly retryFailed?: boolean;

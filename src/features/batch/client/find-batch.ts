@@ -6,6 +6,7 @@ import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch } from './batch-index';
 import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven, givenRanges } from './given-rows';
+import { refuseRepeatedRows } from './refuse-repeated-rows';
 import { Upload } from '../../../storage/copies/upload';
 import { findLegacyBatch } from './earlier-ids/find-legacy-batch';
 import { findByContentId } from './earlier-ids/find-by-content-id';
@@ -111,9 +112,8 @@ async function findWithUpload(
       `Found no earlier batch of these rows and the task "${task}" to update: name it with --id, or leave out --update to run all rows`,
     );
   }
-  if (ofFile === undefined) return found;
-  const warning = `An earlier batch of this file exists: ${ofFile.id}${ofFile.state === 'running' ? ', which still runs' : ''}. This new batch runs all rows again. To keep the earlier results, stop it with \`cadre cancel ${id}\` and use --update --id ${ofFile.id} instead.`;
-  return { ...found, earlier: ofFile.id, warnings: [warning, ...given.warnings] };
+  if (options.id === undefined && file[0] !== undefined) await refuseRepeatedRows(client, file[0], given);
+  return ofFile === undefined ? found : { ...found, earlier: ofFile.id };
 }
 
 function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): void {

@@ -1,6 +1,5 @@
 import { scopeOf } from '../../../core/task/task-scope';
 import { CadreError } from '../../../core/errors/failures';
-import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type BatchClient, BatchIndex } from './batch-index';
 import { startFound } from './start-batch';
 
@@ -21,18 +20,10 @@ export async function retryBatch(client: BatchClient, id: string): Promise<void>
   if (known.state === 'running' || known.state === 'stopping')
     throw new CadreError('InputInvalid', `The batch ${id} still runs: wait for its end, or cancel it`);
   const { input } = known;
-  const { task, budget } = input;
-  const atOnce = input.hasDefaultAtOnce ? undefined : input.atOnce;
   await startFound(
     client,
     { id, known, rows: input, names: [], warnings: [] },
-    {
-      task,
-      rows: [],
-      retryFailed: true,
-      ...scopeOf(input),
-      ...omitUndefined({ atOnce, budget: budget?.given }),
-    },
+    { task: input.task, rows: [], retryFailed: true, ...scopeOf(input) },
     { starts: () => undefined, ignored: () => undefined },
   );
 }

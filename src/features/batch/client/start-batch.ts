@@ -93,7 +93,8 @@ export async function startFound(
     known === undefined
       ? await firstRun(client, found, options)
       : await nextRun(client, found, known, options, context);
-  const wanted = next.isNeeded ? await withOptions(client, id, next.input, options, team) : next.input;
+  const limited = known === undefined ? options : keepLimits(options, known.input);
+  const wanted = next.isNeeded ? await withOptions(client, id, next.input, limited, team) : next.input;
   const outdated = wanted.updated?.changes.outdated
     ? (await RowOrder.read(artifacts, wanted, await readRanges(artifacts, wanted))).outdatedRows()
     : [];
@@ -121,7 +122,7 @@ export async function startFound(
     );
   }
   await new BatchIndex(client).add(id, input, found.names);
-  warnOfOptions(id, { ...next, input, isNeeded: isStarted }, options, context);
+  warnOfOptions(id, { ...next, input, isNeeded: isStarted }, limited, context);
   return new BatchHandle(temporal, artifacts, id, input, start);
 }
 
@@ -215,6 +216,13 @@ async function nextRun(
   });
   await upload.commit(ownerOfBatch(client, id));
   return { kind: 'continued', input: updated, isNeeded: true, changes: updated.updated.changes };
+}
+
+/** Adds the limits of the previous run that `options` does not change. */
+function keepLimits(options: BatchOptions, before: BatchInput): BatchOptions {
+  const atOnce = options.atOnce ?? (before.hasDefaultAtOnce ? undefined : before.atOnce);
+  const budget = before.budget && { ...before.budget.given, ...options.budget };
+  return { ...options, ...omitUndefined({ atOnce, budget }) };
 }
 
 /** Replaces the options of the previous run. */

@@ -67,14 +67,16 @@ test('a corrected file continues its paused batch, and the first line says so', 
   expect(read('out.csv')).toMatch(/c,3,.*c3[^]*a,1,.*a1[^]*b,2,.*b2/);
 });
 
-test('a changed file names its earlier batch, and --update needs one', async () => {
+test('a changed file is refused with the id of its earlier batch, and --update needs one', async () => {
   expect(await batch('again.csv', 'k,1', '--update')).toMatchObject({ code: 2 });
   const { batch: id } = JSON.parse((await batch('again.csv', 'k,1', '--json')).stdout) as { batch: string };
   await batch('again.csv', 'k,1 l,1', '--update');
   expect((await batch('copy.csv', 'k,1 l,1')).stdout).toContain(`${id}: 2 rows, already done; same agents`);
-  const changed = await batch('again.csv', 'k,2', '--json');
-  expect(JSON.parse(changed.stdout)).toMatchObject({ start: { kind: 'new', earlier: id } });
-  expect(changed.stderr).toContain(`--update --id ${id}`);
+  const changed = await batch('again.csv', 'k,2');
+  expect(changed.code).not.toBe(0);
+  expect(changed.stdout + changed.stderr).toContain(`--update --id ${id}`);
+  const other = await batch('again.csv', 'm,7', '--json');
+  expect(JSON.parse(other.stdout)).toMatchObject({ start: { kind: 'new', earlier: id } });
 }, 120_000);
 
 test('an update after a crash runs no row with its old input', async () => {

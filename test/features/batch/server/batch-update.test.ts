@@ -173,8 +173,37 @@ test('a half-done row continues after its budget and two updates, and each call 
     'mail:a1 a1 mail:b1',
   ]);
   expect(await world.run('a1 b1 c2', { ...update, budget })).toEqual(['a1 stopped:BudgetReached', '']);
-  expect(await world.run('c3 a1 b1', update)).toEqual(['c3 a1 b1', 'b1 mail:c3 c3']);
+  const larger = { ...update, budget: { calls: 3 } };
+  expect(await world.run('c3 a1 b1', larger)).toEqual(['c3 a1 b1', 'b1 mail:c3 c3']);
   expect(await world.status()).toMatchObject({ usage: { pay: [{ calls: 3 }] } });
+});
+
+test('a continued batch keeps each limit until a start changes it', async () => {
+  const world = new World();
+  const stopped = expect.stringContaining('stopped:BudgetReached');
+  expect(await world.run('a1 b1 c1', { budget: { calls: 1 } })).toEqual([stopped, 'a1']);
+  expect(await world.run('a1 b1 c1')).toEqual([stopped, '']);
+  expect(await world.run('a1 b1 c1', { budget: { money: 5 } })).toEqual([stopped, '']);
+  expect(await world.run('a1 b1 c1', { budget: { calls: 3 } })).toEqual(['a1 b1 c1', 'b1 c1']);
+});
+
+test('a changed file is refused if an earlier batch has standing work for one of its rows', async () => {
+  const world = new World();
+  const path = join(folder, 'payments.jsonl');
+  async function runFile(rows: string, options: Partial<BatchOptions> = {}): Promise<string> {
+    const list = rows.split(' ').map((text) => ({ world: world.id, id: text[0], n: Number(text.slice(1)) }));
+    writeFileSync(path, list.map((row) => JSON.stringify(row)).join('\n'));
+    await outcomes(await cadre.client.batch({ task: 'pay', rows: path, atOnce: 1, ...options }));
+    return world.effects.splice(0).join(' ');
+  }
+  const refusal = { type: 'TaskExists', message: expect.stringMatching(/--update --id \S+ .* new --id/) };
+  expect(await runFile('a1 b-1')).toBe('a1 b-1');
+  await expect(runFile('a1 b2')).rejects.toMatchObject(refusal);
+  expect(await runFile('a1 b2', update)).toBe('b2');
+  expect(await runFile('c1 d1')).toBe('c1 d1');
+  // The last batch of the file does not have this row.
+  await expect(runFile('e1 a2')).rejects.toMatchObject(refusal);
+  expect(await runFile('e1 a2', { id: world.id })).toBe('e1 a2');
 });
 
 test('a waiting row keeps its steps across an update, and delays a pause', async () => {

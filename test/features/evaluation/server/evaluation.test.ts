@@ -182,7 +182,7 @@ test('an evaluation with a hash of 8 digits continues by its id, and pays for no
   await expect(evaluateAs('7290de0e.live.1', 'old new', { id, budget: { calls: 1 } })).rejects.toMatchObject({
     type: 'BudgetReached',
   });
-  expect(await evaluate('old new', { id })).toMatchObject({ id, score: 1 });
+  expect(await evaluate('old new', { id, budget: { calls: 2 } })).toMatchObject({ id, score: 1 });
   expect(paid).toEqual(['old', 'new']);
 });
 

@@ -47,22 +47,42 @@ export class Table {
     const short: number[] = [];
     const repeated: number[] = [];
     let last: TableRecord | undefined;
+    let count = 0;
     for (const records of [sample, rest]) {
       for await (const record of records) {
         const { line, cells } = record;
         if (cells.length > width || cells.slice(names.length).some(isFilled))
           throw this.tooManyCells(record, names.length);
+        if (record.numbers === undefined) this.refuseSpill(record, named);
         if (cells.length < named) short.push(line);
         if (named > 1 && names.every((name, index) => name === cells[index]?.trim())) repeated.push(line);
         else yield [this.rowOf(names, record), line];
         last = record;
+        count += 1;
       }
     }
     this.warn('fewer cells than the header; the missing cells are read as empty', short);
     this.warn('skipped as a repeated header', repeated);
-    if (last !== undefined && /^\s*(grand )?(totals?|sum)\W*$/i.test(last.cells.find(isFilled) ?? '')) {
-      this.warn('looks like a total, but is read as a row', [last.line]);
-    }
+    if (last !== undefined && count > 1) this.refuseTotal(last);
+  }
+
+  /** A separator in an unquoted text moves the following cells to the right, into columns without a name. */
+  private refuseSpill({ line, cells }: TableRecord, named: number): void {
+    const index = cells.findIndex((cell, position) => position >= named && isFilled(cell));
+    if (index < 0) return;
+    throw new CadreError(
+      'InputInvalid',
+      `Line ${line} of ${this.source.name} has ${shown(cells[index] ?? '')} in column ${index + 1}, which has no name: put texts that contain the separator in quotes, or name that column in the header`,
+    );
+  }
+
+  private refuseTotal({ line, cells }: TableRecord): void {
+    const label = cells.find(isFilled) ?? '';
+    if (!/^\s*(grand )?(totals?|sum)\W*$/i.test(label)) return;
+    throw new CadreError(
+      'InputInvalid',
+      `Line ${line} of ${this.source.name} starts with ${shown(label)}, so it looks like a total: delete that line. If it is a real row, move it above another row`,
+    );
   }
 
   private namesOf({ line, cells }: TableRecord): string[] {
