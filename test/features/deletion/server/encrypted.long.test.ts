@@ -73,7 +73,9 @@ const needsContext: PayloadCodec = {
         await expect(other.delete(id, { ledger, expired: true })).rejects.toMatchObject({
           type: 'EncryptionKeyMissing',
         });
-      expect(await other.prune({ olderThan: 0, remove: true, expired: true, ledger })).toMatchObject({
+      expect(
+        await other.prune({ olderThan: 0, remove: true, deleteThreads: true, expired: true, ledger }),
+      ).toMatchObject({
         deletions: [],
         failed: { length: 3 },
       });

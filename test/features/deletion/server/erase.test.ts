@@ -237,7 +237,9 @@ test('a waiting turn keeps its calls, a job is stopped, and a queued message nev
   const waiting = await leaveAtApproval(thread, 'book refund ADA-OPEN');
   await thread.send('book ADA-QUEUED');
   const [job] = await thread.jobs();
-  expect((await client.prune({ olderThan: 0, remove: true, ledger })).deletions).toEqual([]);
+  expect((await client.prune({ olderThan: 0, remove: true, deleteThreads: true, ledger })).deletions).toEqual(
+    [],
+  );
 
   const stopped = [
     { id: waiting, undoes: [], dismissal: 'dismissed' },

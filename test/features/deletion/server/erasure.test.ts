@@ -314,7 +314,7 @@ describe.each(STORES.filter(({ runs }) => runs))('with $name', ({ name: store })
     start.mockRestore();
     await client.prune({ olderThan: '1h', remove: true, ledger });
     expect(await team.search('lost')).toEqual(['upload']);
-    await client.prune({ olderThan: 0, remove: true, ledger });
+    await client.prune({ olderThan: 0, remove: true, deleteThreads: true, ledger });
     expect(await team.search('lost')).toEqual([]);
   });
 });

@@ -164,7 +164,13 @@ export function deletionScenarios(
       async () => (await stage.records()).filter((name) => /calls\/\w+\/[\w-]+$/.test(name)).length === 8,
     );
     expect(
-      await stage.client.prune({ olderThan: 0, remove: true, expired: true, ledger: current().ledger }),
+      await stage.client.prune({
+        olderThan: 0,
+        remove: true,
+        deleteThreads: true,
+        expired: true,
+        ledger: current().ledger,
+      }),
     ).toMatchObject({ deletions: [], failed: [] });
     // Each task has the start and the result of a call, and an entry in its index.
     expect((await stage.records()).filter((name) => name.startsWith('tasks/'))).toHaveLength(12);

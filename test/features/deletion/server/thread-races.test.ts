@@ -60,12 +60,27 @@ test('a sender starts no turn while a deletion holds its thread', async () => {
   await stage.client.delete('held', { ledger });
 });
 
+test('prune deletes nothing if it would delete a thread without `deleteThreads`', async () => {
+  const turn = await open('idle').send('hello');
+  await turn.result();
+  await (await stage.start('old', 'text')).result();
+  await stage.settled(turn.id, 'old');
+  const records = [...artifacts.contents.keys()];
+  const options = { olderThan: 0, remove: true, ledger };
+  await expect(stage.client.prune(options)).rejects.toThrow(/"idle".*--keep-threads and --delete-threads/);
+  const both = { ...options, keepThreads: true, deleteThreads: true };
+  await expect(stage.client.prune(both)).rejects.toThrow('got both');
+  expect([...artifacts.contents.keys()]).toEqual(records);
+  const { deletions } = await stage.client.prune({ ...options, deleteThreads: true });
+  expect(deletions).toMatchObject([{ id: 'idle', kind: 'thread' }, { id: 'old' }]);
+});
+
 test('prune ends a terminated turn that no client has read, instead of refusing its thread', async () => {
   const turn = await open('cut').send('ask');
   await until(async () => (await turn.describe()).state.phase.kind === 'awaitingAnswer');
   await stage.temporal.workflow.getHandle(turn.id).terminate();
   await stage.settled(turn.id);
-  const report = await stage.client.prune({ olderThan: 0, remove: true, ledger });
+  const report = await stage.client.prune({ olderThan: 0, remove: true, deleteThreads: true, ledger });
   expect(report).toMatchObject({ refused: [], deletions: [{ id: 'cut' }] });
   expect([...artifacts.contents.keys()]).toEqual([]);
 });
@@ -74,6 +89,6 @@ test('prune finds the histories of a thread in a store that cannot list records'
   await prepare(['plain']);
   const plain = Object.assign(new Store(artifacts.contents), { listRecords: undefined });
   const client = new CadreClient(stage.temporal, { artifacts: plain });
-  const { deletions } = await client.prune({ olderThan: 0, remove: true, ledger });
+  const { deletions } = await client.prune({ olderThan: 0, remove: true, deleteThreads: true, ledger });
   expect(deletions).toMatchObject([{ id: 'plain', histories: 2 }]);
 });
