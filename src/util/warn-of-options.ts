@@ -1,16 +1,9 @@
 /** Process warnings about options without effect. They are in this folder because all Node code may import it. */
-import { type KnownOptions, ignoredOptions, unknownOptions } from '../core/errors/ignored-options';
+import { ignoredOptions } from '../core/errors/ignored-options';
+
+export { refuseUnknownOptions as warnOfUnknown } from '../core/errors/ignored-options';
 
 const warned = new Set<string>();
-
-/** Warns of each field of `given` that is not an option of the function `owner`. */
-export function warnOfUnknown<Options extends object>(
-  owner: string,
-  given: Options,
-  known: NoInfer<KnownOptions<Options>>,
-): void {
-  for (const message of unknownOptions(owner, given, known)) warnOnce(message);
-}
 
 /** Warns of each of `fields` that is set in `given`. */
 export function warnOfIgnored<Options extends object>(

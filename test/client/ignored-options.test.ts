@@ -20,25 +20,20 @@ function warningsOf(work: () => unknown): string[] {
   }
 }
 
-test('an unknown field of an agent causes one warning per process', () => {
-  const misspelt = { ...definition, compensates: () => undefined };
-  expect(warningsOf(() => [defineAgent(misspelt), defineAgent(misspelt)])).toEqual([
-    '`compensates` of the agent "clerk" has no effect',
-  ]);
+const typo = { budgets: { calls: 0 } } as object;
+const task = { ...named, input: z.string(), plan: () => step(defineAgent(definition), '') };
+
+test.each([
+  ['the agent "clerk"', () => defineAgent({ ...definition, ...typo })],
+  ['the agent "other"', () => modelAgent({ ...named, instructions: 'Write.', ...typo })],
+  ['the task "other"', () => defineTask({ ...task, ...typo })],
+  ['fileTools', () => fileTools({ root: '.', ...typo })],
+])('an unknown option of %s throws', (owner, define) => {
+  expect(define).toThrow(`\`budgets\` is not an option of ${owner}.`);
 });
 
-test('unknown fields of model agents and tasks cause warnings', () => {
-  const writer = { ...named, instructions: 'Write.', maxTokens: 5 };
-  const task = {
-    ...named,
-    input: z.string(),
-    plan: () => step(defineAgent(definition), ''),
-    budget: { calls: 1 },
-  };
-  expect(warningsOf(() => [modelAgent(writer), defineTask(task)])).toEqual([
-    '`maxTokens` of the agent "other" has no effect',
-    '`budget` of the task "other" has no effect',
-  ]);
+test('an unknown option without a value is accepted', () => {
+  expect(() => defineAgent({ ...definition, ...({ budgets: undefined } as object) })).not.toThrow();
 });
 
 test('valid definitions and copies of agents cause no warning', () => {
@@ -51,11 +46,7 @@ test('valid definitions and copies of agents cause no warning', () => {
   ).toEqual([]);
 });
 
-test('options that a model agent or a tool does not use cause warnings', () => {
+test('an option that a model agent does not use causes a warning', () => {
   const writer = { ...named, instructions: 'Write.', rights: {} };
-  const files = { root: '.', readOnly: true };
-  expect(warningsOf(() => [modelAgent(writer), fileTools(files)])).toEqual([
-    '`rights` of the agent "other" has no effect',
-    '`readOnly` of fileTools has no effect',
-  ]);
+  expect(warningsOf(() => modelAgent(writer))).toEqual(['`rights` of the agent "other" has no effect']);
 });

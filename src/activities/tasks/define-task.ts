@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { CadreError } from '../../core/errors/failures';
-import { unknownFields } from '../../core/errors/ignored-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { validName } from '../../core/naming/names';
 import type { Plan } from '../../core/task/plan';
 import type { DeclaredSchedule, Schedule } from '../../core/time/schedule';
@@ -8,7 +8,6 @@ import { declareSchedule } from './declare-schedule';
 import { without } from '../definition/agent-fields';
 import { validate } from '../schemas/validate';
 import { type PlannedStep, collectPlan } from './step';
-import { warnOfUnknown } from '../../util/warn-of-options';
 import type { RunContext } from '../run/run-context';
 
 interface CommonDefinition<Schema extends StandardSchemaV1, Name extends string> {
@@ -114,14 +113,6 @@ const TASK_FIELDS = {
   workflow: true,
 } as const;
 
-/** A registered symbol, because the command line and the project may use different copies of Cadre. */
-const UNKNOWN_FIELDS = Symbol.for('cadre.unknown-task-fields');
-
-/** Returns the fields of the task's definition that are not options. */
-export function unknownTaskFields(task: Task): readonly string[] {
-  return (task as { [UNKNOWN_FIELDS]?: readonly string[] })[UNKNOWN_FIELDS] ?? [];
-}
-
 /** Output of a step. If branches of a plan return different steps, the union of their outputs. */
 type ResultOf<Returned extends PlannedStep> = Returned extends PlannedStep<infer Result> ? Result : never;
 
@@ -180,8 +171,7 @@ export function defineTask(
   validName('task', name);
   // A definition may be a copy of another task.
   const fields = without(definition, ['planCode']);
-  warnOfUnknown(`the task "${name}"`, fields, TASK_FIELDS);
-  const unknown = unknownFields(fields, TASK_FIELDS);
+  refuseUnknownOptions(`the task "${name}"`, fields, TASK_FIELDS);
   const invalid = (expected: string): CadreError =>
     new CadreError('ConfigInvalid', `Expected ${expected} in the task "${name}"`);
   if (typeof input?.['~standard']?.validate !== 'function') throw invalid('`input` to be a Standard Schema');
@@ -199,7 +189,6 @@ export function defineTask(
     input,
     ...(queue && { queue }),
     ...sharing,
-    ...(unknown.length > 0 && { [UNKNOWN_FIELDS]: unknown }),
     ...(schedule === undefined ? {} : { schedule: declareSchedule(name, input, schedule) }),
   };
   const isSingle = [run, plan, workflow].filter((one) => one !== undefined).length === 1;

@@ -1,15 +1,14 @@
 /** Checks the names by which the agents of a team refer to each other. */
 import { CadreError } from '../../core/errors/failures';
-import { warnOnce } from '../../util/warn-of-options';
 import type { AnyAgent } from '../define-agent';
 import { isToolAgent, listNamedHandoffs } from '../definition/model-agent-mark';
 
-/** `team` includes the delegates. Throws ConfigInvalid if a handoff names an agent that the team lacks. */
+/** `team` includes the delegates. Throws ConfigInvalid for a handoff to an unknown name, and for two agents with one name. */
 export function checkNames(team: readonly AnyAgent[]): void {
   const byName = new Map(team.map((agent) => [agent.name, agent]));
   for (const agent of team) {
     for (const name of listNamedHandoffs(agent)) findHandoff(agent.name, name, byName);
-    for (const delegate of agent.agents ?? []) warnIfShadowed(agent, delegate, byName.get(delegate.name));
+    for (const delegate of agent.agents ?? []) refuseNamesake(agent, delegate, byName.get(delegate.name));
   }
 }
 
@@ -24,11 +23,11 @@ export function findHandoff(owner: string, name: string, team: ReadonlyMap<strin
   );
 }
 
-function warnIfShadowed(caller: AnyAgent, delegate: AnyAgent, member: AnyAgent | undefined): void {
+function refuseNamesake(caller: AnyAgent, delegate: AnyAgent, member: AnyAgent | undefined): void {
   // A copy with other settings, such as a pool, is still the same agent. A tool's step follows its agent.
   if (member === undefined || member.act === delegate.act || isToolAgent(delegate)) return;
-  warnOnce(
-    `Two different agents are named "${delegate.name}", so "${caller.name}" calls the one in \`agents\` of the team instead of the one that it lists. Rename one of them. To hand a conversation back, write the name in \`handoffs\``,
-    'CADRE_SAME_NAME',
+  throw new CadreError(
+    'ConfigInvalid',
+    `Two different agents are named "${delegate.name}": one in \`agents\` of "${caller.name}", and another in the team. Rename one of them, or list the same agent in both places. To hand a conversation back, write the name in \`handoffs\``,
   );
 }

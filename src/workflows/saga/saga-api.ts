@@ -33,10 +33,10 @@ import { type InputOfUndoing, undoGivenUp, unwind } from './unwinding';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { guard, handlersHaveSteps, noteStep } from './saga-guard';
 import type { SagaCompensation, SagaStep } from './saga-step';
-import { SagaSteps, refused } from './saga-steps';
+import { SagaSteps, checkOptionNames, refused } from './saga-steps';
 import { deepCopy } from '../../core/values/deep-copy';
 import { thisRun } from '../this-run';
-import { type KnownOptions, unknownOptions } from '../../core/errors/ignored-options';
+import type { KnownOptions } from '../../core/errors/ignored-options';
 
 const OPTIONS: KnownOptions<GivenSagaOptions> = { lock: true, timeLimit: true, unwinding: true };
 
@@ -92,7 +92,7 @@ export class Saga<Team = AnyTeam> {
     }
     const [problem] = sagaOptionProblems({ ...options });
     if (problem !== undefined) throw refused(fieldMessage(options, problem));
-    for (const message of unknownOptions('new Saga', options, OPTIONS)) log.warn(message);
+    checkOptionNames('new Saga', options, OPTIONS);
     guard.saga = this;
     this.begin();
     this.steps = new SagaSteps(

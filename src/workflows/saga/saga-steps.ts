@@ -1,6 +1,6 @@
 /** The steps of a `Saga`: checks each one, runs it, and keeps its output. */
 import { CancelledFailure } from '@temporalio/common';
-import { CancellationScope, log, proxyLocalActivities } from '@temporalio/workflow';
+import { CancellationScope, proxyLocalActivities } from '@temporalio/workflow';
 import { deepCopy } from '../../core/values/deep-copy';
 import { rootCause } from '../../core/engine/ending';
 import { toApplicationFailure } from '../../core/errors/failure-info';
@@ -32,7 +32,7 @@ import type { HumanInput } from '../task/human-input';
 import type { CompensationContext, SagaCompensation, SagaStep } from './saga-step';
 import { StepRun } from '../task/step-run';
 import type { TaskRecord } from '../event-log/task-record';
-import { unknownOptions } from '../../core/errors/ignored-options';
+import { describeUnknownOption } from '../../core/errors/ignored-options';
 import { StepScheduler } from '../task/step-scheduler';
 import { callsOf, subtreeOf } from '../../core/delegation/call-tree';
 import { LOAD_ACTIVITY } from '../../core/naming/names';
@@ -253,12 +253,7 @@ export class SagaSteps {
 /** The serialisable part of a compensation. */
 function serialisable(compensate: false | SagaCompensation | undefined): Pick<AgentStep, 'compensate'> {
   if (compensate === undefined || compensate === false) return compensate === false ? { compensate } : {};
-  for (const message of unknownOptions('`compensate` in a Saga', compensate, {
-    agent: true,
-    input: true,
-    inputOf: true,
-  }))
-    log.warn(message);
+  checkOptionNames('`compensate` in a Saga', compensate, { agent: true, input: true, inputOf: true });
   const { agent, input } = compensate;
   return { compensate: { agent, ...omitUndefined({ input }) } };
 }
@@ -285,6 +280,12 @@ function tooLate(id: string): unknown {
 
 export function refused(message: string): unknown {
   return toApplicationFailure(new CadreError('InputInvalid', message));
+}
+
+/** Refuses an unknown option, except in the replay of a run that has ignored it. */
+export function checkOptionNames(owner: string, given: object, known: object): void {
+  const message = describeUnknownOption(owner, given, known);
+  if (message !== undefined && patched('refuses-unknown-options')) throw refused(message);
 }
 
 type LoadActivities = { [LOAD_ACTIVITY](stored: Stored): Promise<unknown> };

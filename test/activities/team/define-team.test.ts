@@ -39,17 +39,13 @@ describe('the leadership', () => {
 
 describe('a misspelt option', () => {
   const typo = { compensat: () => undefined } as object;
-  const agent = defineAgent({ ...plain, name: 'a', ...typo });
+  const agent = { ...defineAgent({ ...plain, name: 'a' }), ...typo };
   const lead = modelAgent({ name: 'lead', description: 'Leads', instructions: 'Lead.', agents: [agent] });
-  const model = modelAgent({ name: 'm', description: 'Talks', instructions: 'Talk.', ...typo });
-  const task = defineTask({ ...common, name: 't', run: () => 1, ...typo });
 
   test.each([
     ['the team', typo],
     ['the agent "a"', { agents: [agent] }],
     ['the agent "a"', { agents: [lead] }],
-    ['the agent "m"', { agents: [model] }],
-    ['the task "t"', { tasks: [task] }],
   ])('of %s is an error', (owner, config) => {
     expect(() => defineTeam(config)).toThrow(`\`compensat\` is not an option of ${owner}.`);
   });
@@ -57,7 +53,6 @@ describe('a misspelt option', () => {
   test('is an error in a copy of a team, and in a plain object', () => {
     expect(() => names({ ...defineTeam({}), agents: [agent] })).toThrow('`compensat`');
     expect(() => names({ agents: [agent] })).toThrow('`compensat`');
-    expect(() => names({ tasks: [task] })).toThrow('`compensat`');
   });
 });
 

@@ -52,12 +52,9 @@ test('an agent cannot name itself', () => {
   expect(() => modelAgent({ ...common('desk'), handoffs: ['desk'] })).toThrow('the name of another agent');
 });
 
-test('a team warns if another agent takes the place of a delegate, but not for a copy', () => {
-  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  defineTeam({ agents: [desk, { ...billing, pool: 'office' }] });
-  expect(warn).not.toHaveBeenCalled();
-  defineTeam({ agents: [desk, modelAgent(common('billing'))] });
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('Two different agents are named "billing"'), {
-    code: 'CADRE_SAME_NAME',
-  });
+test('a team refuses another agent with the name of a delegate, but not a copy', () => {
+  expect(() => defineTeam({ agents: [desk, { ...billing, pool: 'office' }] })).not.toThrow();
+  expect(() => defineTeam({ agents: [desk, modelAgent(common('billing'))] })).toThrow(
+    'Two different agents are named "billing"',
+  );
 });

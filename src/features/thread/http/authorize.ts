@@ -1,4 +1,5 @@
 /** Tells the app's `authorize` what a request asks for, and turns its refusal into a response. */
+import { type KnownOptions, refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import type { UIMessage } from 'ai';
 import { assertNever } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
@@ -37,6 +38,21 @@ export type PlainAuthorize = (
 
 export const NO_ACCESS = 'You have no access to this chat.';
 
+const ACCESS_FIELDS: KnownOptions<ChatAccess> = {
+  thread: true,
+  agent: true,
+  readOnly: true,
+  approver: true,
+  approvesDelegates: true,
+  approvesAfterUntrusted: true,
+  undo: true,
+  answerId: true,
+  budget: true,
+  owner: true,
+  context: true,
+  tenant: true,
+};
+
 /** Returns the access of the caller, or the response that refuses the request. */
 export async function authorizeRequest(
   authorize: ChatAuthorize,
@@ -55,6 +71,7 @@ export async function authorizeRequest(
   }
   if (!access) return markFinal(new Response(NO_ACCESS, { status: 403 }));
   if (isResponse(access)) return markFinal(access);
+  refuseUnknownOptions('the result of `authorize`', access, ACCESS_FIELDS);
   if (access.readOnly && action !== 'read')
     return markFinal(new Response('You can only read this chat.', { status: 403 }));
   return access;
