@@ -35,7 +35,7 @@ import { scheduleCheck } from '../workers/checks/schedule-check';
 import { StartingSweep } from '../workers/saga/sweep';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { wholeTeam } from '../activities/delegation/whole-team';
-import { checkTaskOptions, resolveAgents } from '../activities/team/define-team';
+import { resolveAgents } from '../activities/team/define-team';
 import { WorkerTelemetry } from '../workers/telemetry/worker-telemetry';
 import {
   type CadreWorkerOptions,
@@ -363,9 +363,8 @@ export class CadreWorker {
   }
 }
 
-/** Adds the delegates. Throws ConfigInvalid for an unknown option of an agent or a task. */
+/** Adds the delegates. Throws ConfigInvalid for an unknown option of an agent. */
 function withWholeTeam(given: CadreWorkerOptions): CadreWorkerOptions {
-  checkTaskOptions(given.tasks ?? []);
   // The options may be a loaded configuration, which also has its file.
   const { file: _file, ...options }: CadreWorkerOptions & { readonly file?: string } = given;
   return { ...options, agents: wholeTeam(resolveAgents(given.agents), given.tasks) };

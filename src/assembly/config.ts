@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Duration } from '@temporalio/common';
 import { researchTeam } from '../features/research/worker/research-team';
-import { checkTaskOptions, resolveAgents } from '../activities/team/define-team';
+import { resolveAgents } from '../activities/team/define-team';
 import { checkNames } from '../activities/team/check-names';
 import type * as persons from '../activities/questions/person';
 import { checkBreakers } from '../activities/breaker/breakers';
@@ -177,7 +177,6 @@ export function resolveConfig(loaded: unknown, folder: string, file?: string): L
     throw invalid(`\`workflows\`, the module with the workflow of the task "${workflow.name}"`);
   const team = resolveAgents(agents as readonly AnyAgent[]);
   checkNames(team);
-  checkTaskOptions(tasks);
   checkBreakers(team);
   let all: readonly AnyAgent[] | undefined;
   return {

@@ -94,6 +94,10 @@ const PATCHES = {
 
   /** A task or batch with a tenant uses the team's knowledge. Only runs with a tenant record this patch. */
   'tenant-knowledge': 'unreleased',
+  /** A fallback can count twice in a vote that only names its quorum. Only runs with such a fallback record this patch. */
+  'requires-named-quorum': 'unreleased',
+  /** A saga ignores an unknown option. Only runs with such an option record this patch. */
+  'refuses-unknown-options': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

@@ -1977,9 +1977,66 @@ const PATTERNS = [
   {
     title: 'quorum: no leader decides a vote that misses a required one',
     file: 'src/activities/election/arbitrate.ts',
-    text: 'if (rule?.requireQuorum !== true) return;',
-    replacement: 'if (rule?.requireQuorum !== false) return;',
-    test: { file: 'test/run/votes.test.ts', title: 'a vote fails if it misses a required quorum' },
+    text: 'rule !== undefined && requiresQuorum(rule)',
+    replacement: 'rule?.requireQuorum === true',
+    test: { file: 'test/run/votes.test.ts', title: 'a vote fails if it misses the quorum that it names' },
+  },
+  {
+    title: 'refusal: an unknown option throws',
+    file: 'src/core/errors/ignored-options.ts',
+    text: 'if (message !== undefined) throw',
+    replacement: "if (message === '') throw",
+    test: {
+      file: 'test/client/unknown-options.test.ts',
+      title: 'a visitor with a misspelt `readOnly` cannot write',
+    },
+  },
+  {
+    title: 'refusal: a changed file does not repeat standing work',
+    file: 'src/features/batch/client/refuse-repeated-rows.ts',
+    text: 'if (position === undefined) continue;',
+    replacement: 'if (position !== 0) continue;',
+    test: {
+      file: 'test/features/batch/server/batch-update.test.ts',
+      title: 'a changed file is refused if an earlier batch has standing work for one of its rows',
+    },
+  },
+  {
+    title: 'refusal: a continued batch keeps its budget',
+    file: 'src/features/batch/client/start-batch.ts',
+    text: '...before.budget.given, ...options.budget',
+    replacement: '...options.budget',
+    test: {
+      file: 'test/features/batch/server/batch-update.test.ts',
+      title: 'a continued batch keeps each limit until a start changes it',
+    },
+  },
+  {
+    title: 'refusal: a total is not a row',
+    file: 'src/features/batch/client/rows/table.ts',
+    text: 'count > 1',
+    replacement: 'count < 0',
+    test: { file: 'test/features/batch/client/batch-rows.test.ts', title: '%s with %j is refused with the place' },
+  },
+  {
+    title: 'refusal: prune deletes no thread unasked',
+    file: 'src/features/deletion/client/prune.ts',
+    text: "deleteThreads ? 'delete' : 'undecided'",
+    replacement: "'delete'",
+    test: {
+      file: 'test/features/deletion/server/thread-races.test.ts',
+      title: 'prune deletes nothing if it would delete a thread without `deleteThreads`',
+    },
+  },
+  {
+    title: 'refusal: an evaluation runs no write unasked',
+    file: 'src/features/evaluation/cli/eval.ts',
+    text: 'flags.allowWrites === true',
+    replacement: 'true',
+    test: {
+      file: 'test/features/evaluation/cli/writes.test.ts',
+      title: 'the task %s is refused before a row runs',
+    },
   },
   {
     title: 'election: a decision of an earlier term is discarded',

@@ -3,7 +3,7 @@ import { EXTENSION_FIELDS } from '../../storage/temporal-extensions';
 import { type AnyAgent, unknownAgentFields } from '../define-agent';
 import type { CadreConfig } from './cadre-config';
 import { wholeTeam } from '../delegation/whole-team';
-import { type Task, unknownTaskFields } from '../tasks/define-task';
+import type { Task } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
 import { checkNames } from './check-names';
 
@@ -34,7 +34,7 @@ const TEAM_FIELDS = {
  * - Each agent sees the changes to knowledge that happened before it in its task.
  * - Workers elect a leader only if the team has a leader agent, a `lease` or `leadership: 'elected'`.
  *
- * Throws ConfigInvalid for an unknown option of the team, an agent or a task, and for a handoff to an unknown name.
+ * Throws ConfigInvalid for an unknown option of the team, a handoff to an unknown name, and two agents with one name.
  *
  * @example
  * export default defineTeam({ cadre: 'travel', agents: [flight, hotel], tasks: [trip] });
@@ -47,7 +47,6 @@ export function defineTeam(
   const agents = resolveAgents(readList('agents', config.agents, 'defineAgent or modelAgent', isAgent));
   checkNames(agents);
   const tasks = readList('tasks', config.tasks, 'defineTask', isTask);
-  checkTaskOptions(tasks);
   return { ...config, agents, tasks };
 }
 
@@ -71,11 +70,6 @@ function dropReplacedDelegates(agents: readonly AnyAgent[]): AnyAgent[] {
     const namesakes = delegates.filter(({ name }) => name === agent.name);
     return namesakes.length === 0 || namesakes.some((one) => one === original);
   });
-}
-
-/** Throws ConfigInvalid if a task has an unknown option. */
-export function checkTaskOptions(tasks: readonly Task[]): void {
-  for (const task of tasks) refuseFields(`the task "${task.name}"`, unknownTaskFields(task), CORRECT);
 }
 
 const CORRECT = 'Correct its spelling or remove it; docs/reference/api.md lists the options';

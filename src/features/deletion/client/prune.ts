@@ -1,7 +1,7 @@
 /** Finds the tasks, batches and threads that have been inactive for some time, and deletes each like `delete`. */
 import { dirname } from 'node:path/posix';
 import { failureInfo } from '../../../core/errors/failure-info';
-import { inputInvalid } from '../../../core/errors/failures';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { BATCH_WORKFLOW, SAGA_WORKFLOW, TASK_WORKFLOW } from '../../../core/naming/names';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { isTurn } from '../../../core/thread/turn-of-task';
@@ -39,6 +39,10 @@ const AT_ONCE = 16;
 /** A number without a unit may be an age or a time, whatever spaces and quotes surround it. */
 const BARE_NUMBER = /^[^\p{L}\d@]*\d+(?:\.\d+)?[^\p{L}\d]*$/u;
 
+const THREAD_FLAGS = '--keep-threads and --delete-threads (`keepThreads` and `deleteThreads` in code)';
+
+type ThreadChoice = 'keep' | 'delete' | 'undecided';
+
 export async function prune(given: BatchClient, options: PruneOptions): Promise<PruneReport> {
   warnOfUnknown('client.prune', options, {
     olderThan: true,
@@ -46,19 +50,24 @@ export async function prune(given: BatchClient, options: PruneOptions): Promise<
     expired: true,
     ledger: true,
     keepThreads: true,
+    deleteThreads: true,
   });
-  const { keepThreads = false } = options;
-  // Any other value would delete the threads that the caller means to keep.
-  if (typeof keepThreads !== 'boolean') throw inputInvalid('`keepThreads`', 'true or false', keepThreads);
+  const threads = readThreadChoice(options);
   const client = withTestTimes(given);
-  const pruning = new Pruning(
-    new Surveyor(client, options.expired === true),
-    readCutoff(options, await readClock(client.temporal)),
-    keepThreads,
-  );
-  return withStores(client.artifacts, options.ledger, (stores) =>
-    pruning.run(stores, options.remove === true),
-  );
+  const before = readCutoff(options, await readClock(client.temporal));
+  const begin = (): Pruning => new Pruning(new Surveyor(client, options.expired === true), before, threads);
+  const removes = options.remove === true;
+  if (removes && threads === 'undecided') await begin().refuseIdleThreads();
+  return withStores(client.artifacts, options.ledger, (stores) => begin().run(stores, removes));
+}
+
+function readThreadChoice({ keepThreads = false, deleteThreads = false }: PruneOptions): ThreadChoice {
+  for (const [name, value] of Object.entries({ keepThreads, deleteThreads }))
+    if (typeof value !== 'boolean') throw inputInvalid(`\`${name}\``, 'true or false', value);
+  if (keepThreads && deleteThreads)
+    throw new CadreError('InputInvalid', `Expected only one of ${THREAD_FLAGS}, got both`);
+  if (keepThreads) return 'keep';
+  return deleteThreads ? 'delete' : 'undecided';
 }
 
 /**
@@ -90,6 +99,7 @@ function readCutoff({ olderThan }: PruneOptions, now: number): number {
 class Pruning {
   private readonly client: BatchClient;
   private readonly threadPrefix: string;
+  private readonly keepsThreads: boolean;
   /** Time of the last known activity, by the workflow id of each task, batch and thread. */
   private readonly activity = new Map<string, number>();
   private readonly held = new Set<string>();
@@ -102,10 +112,33 @@ class Pruning {
   constructor(
     private readonly surveyor: Surveyor,
     private readonly before: number,
-    private readonly keepsThreads: boolean,
+    private readonly threads: ThreadChoice,
   ) {
+    this.keepsThreads = threads === 'keep';
     this.client = surveyor.client;
     this.threadPrefix = threadWorkflowId(this.client.cadre, '');
+  }
+
+  /** Throws InputInvalid if a run would delete a thread, other than to finish an interrupted deletion. */
+  async refuseIdleThreads(): Promise<void> {
+    for (const workflowId of await this.findOld()) {
+      if (!workflowId.startsWith(this.threadPrefix)) continue;
+      // The run reports a thread that it cannot delete.
+      const idle = await this.findIdleThread(workflowId).catch(() => undefined);
+      if (idle === undefined) continue;
+      throw new CadreError(
+        'InputInvalid',
+        `This would delete idle threads with their messages, such as "${idle}". Add one of ${THREAD_FLAGS}`,
+      );
+    }
+  }
+
+  /** Returns the thread's id if it is old, and its deletion has not begun. */
+  private async findIdleThread(workflowId: string): Promise<string | undefined> {
+    const target = await this.targetOf(workflowId);
+    const inventory = await this.surveyor.survey(target);
+    if (inventory === undefined || inventory.lastActive >= this.before) return undefined;
+    return isHold(inventory.families[0]?.latest, this.client.cadre) ? undefined : target.id;
   }
 
   async run(stores: Stores, removes: boolean): Promise<PruneReport> {
@@ -155,6 +188,9 @@ class Pruning {
             const inventory = await this.surveyor.survey(target);
             const isResumed = isHold(inventory?.families[0]?.latest, this.client.cadre);
             if (inventory === undefined || (inventory.lastActive >= this.before && !isResumed)) return;
+            // The thread may have become deletable since `refuseIdleThreads`.
+            if (removes && target.threadKey !== undefined && this.threads !== 'delete' && !isResumed)
+              throw refusal('it is a thread, so it needs --delete-threads');
             deletions.push(
               removes
                 ? await new Removal(this.client, inventory, stores, storedUndos).run()

@@ -32,6 +32,8 @@ export interface PruneOptions extends CommonOptions {
    * and jobs whose history Temporal no longer has. Default false.
    */
   readonly keepThreads?: boolean;
+  /** True: deletes idle threads too. Without this or `keepThreads`, `remove` throws InputInvalid if there is one. */
+  readonly deleteThreads?: boolean;
 }
 
 /** Data that a deletion leaves. */
