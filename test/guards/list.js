@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'an attempt ends only after its recorded calls',
+    file: 'src/activities/attempt/attempt-records.ts',
+    text: 'await this.running.close();',
+    replacement: '',
+    test: {
+      file: 'test/activities/running-calls.test.ts',
+      title: 'pays once in three attempts of a %s, before its undo',
+    },
+  },
+  {
     title: 'final check: a failed write fails the step',
     file: 'src/models/rules/mark-open-writes.ts',
     text: 'if (!isTolerated && leavesWorkOpen(',
