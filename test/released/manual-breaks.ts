@@ -17,6 +17,11 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
   },
   {
     check: 'runs',
+    at: 'docs/guides/tools.md:72: $ cadre run trip',
+    changelog: 'Cadre makes one more model call',
+  },
+  {
+    check: 'runs',
     at: 'docs/guides/mcp.md:74: $ cadre run locate',
     changelog: 'An MCP session belongs to one task or thread',
   },
