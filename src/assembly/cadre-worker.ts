@@ -171,6 +171,7 @@ export class CadreWorker {
     );
     const sharedNames = readSharedNames(options.sharedKnowledge);
     const replicas = new TemporalReplicas(client, cadre, membersOf(options.agents), sharedNames);
+    replicas.usesRecord = usesRecord;
     replicas.onSave = createKnowledgeWarning((message) => Runtime.instance().logger.warn(message, { cadre }));
     const streams = new PartWriters(openStreams(artifacts), (message, error) =>
       Runtime.instance().logger.warn(message, { cadre, error }),

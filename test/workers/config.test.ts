@@ -145,7 +145,7 @@ test.each<[string, string, string, RegExp]>([
     'has an unknown field',
     'nowhere.js',
     'module.exports = { agent: [] };',
-    /only cadre, agents, tasks, budget, tenantBudget, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not agent/,
+    /only cadre, agents, tasks, budget, tenantBudget, sharedKnowledge, leadership, lease, onQuestion, onEnd, onTurnEnd, dataConverter, interceptors, plugins, encryptionKeys, workflows and activities, not agent/,
   ],
   ['has agents that are no list', 'nowhere.js', 'module.exports = { agents: {} };', /`agents` as a list/],
   [

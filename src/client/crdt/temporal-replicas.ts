@@ -95,6 +95,8 @@ const CATCH_UP = '@worker';
 export class TemporalReplicas implements Replicas {
   /** Receives the knowledge of a replica that has applied or refused a save. It must not change it. */
   onSave: ((knowledge: Knowledge) => void) | undefined;
+  /** False in a worker that creates no record of the team, such as that of a test. Its team has no earlier names. */
+  usesRecord = true;
   private readonly signals: PacedSignals;
   private readonly membership: Membership;
   private readonly listedTeam: ListedTeam;
@@ -255,7 +257,7 @@ export class TemporalReplicas implements Replicas {
 
   /** The first worker that separates tenants creates the team's record, so older entries are from before that. */
   async findEarlierNames(): Promise<string[]> {
-    const upgradedAt = await readTeamRecordTime(this.client, this.cadre);
+    const upgradedAt = this.usesRecord ? await readTeamRecordTime(this.client, this.cadre) : undefined;
     return upgradedAt === undefined ? [] : selectEarlierNames(await this.readAll(), upgradedAt);
   }
 

@@ -564,6 +564,23 @@ browserTest('the team view resets a breaker, and shows budgets and conflicts of 
   expect((await cadre.client.breakers.read('guarded')).kind).toBe('closed');
 });
 
+browserTest("the team view shows a tenant's knowledge", async () => {
+  const plan = { steps: [step('learn', 'learner')] };
+  await (await cadre.client.start({ goal: 'Learn', plan, tenant: 'initech' })).result();
+  const page = await open(server.link());
+  await page.getByRole('link', { name: 'Team' }).click();
+  const section = page.getByRole('region', { name: 'Knowledge of a tenant' });
+  const show = async (tenant: string) => {
+    await section.getByLabel('Name of the tenant').fill(tenant);
+    await section.getByRole('button', { name: 'Show its knowledge' }).click();
+  };
+  await show('globex');
+  await section.getByText('No knowledge is saved for the tenant "globex"').waitFor();
+  await show('initech');
+  await section.getByText('status', { exact: true }).waitFor();
+  await checkAccessible(page);
+});
+
 browserTest("the team view looks up a user's knowledge, and labels untrusted facts", async () => {
   const id = 'ada l';
   const user = cadre.client.knowledge.per('user.id', id, { tenant: 'acme' });

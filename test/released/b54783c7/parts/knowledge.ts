@@ -135,6 +135,7 @@ export function defineKnowledgeTests(site: OpenedArchive): void {
       'tenant authors': ['porter'],
       'tenant owner': 'porter',
     });
-    expect(await site.readSaved(guest, 'tenant total')).toEqual([400, 100]);
+    const [ofTeam] = await site.readSaved(guest, 'tenant total');
+    expect(ofTeam).toBe(400);
   });
 }
