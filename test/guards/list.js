@@ -517,7 +517,6 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
-<<<<<<< Updated upstream
     title: 'MCP: a session never passes to another task, thread or tenant',
     file: 'src/models/mcp/session-lease.ts',
     text: 'if (next.owner !== this.owner) return false;',
@@ -542,7 +541,9 @@ const ACCESS = [
     test: {
       file: 'test/models/mcp/mcp-sessions.test.ts',
       title: 'a step that waits for an approval keeps its session from a parallel step',
-=======
+    },
+  },
+  {
     title: 'tenants: each has its own boundary',
     file: 'src/core/task/tenant-boundary.ts',
     text: 'return tenant ?? TEAM_BOUNDARY;',
@@ -610,7 +611,6 @@ const ACCESS = [
     test: {
       file: 'test/storage/private-data-folder.test.ts',
       title: 'only its owner can read the default data folder: %s',
->>>>>>> Stashed changes
     },
   },
   {
