@@ -133,6 +133,7 @@ export class CallLog {
         ...omitUndefined({ name }),
         input,
         answer,
+        isGated: true,
         ...facts,
       };
       this.calls.push(ended);

@@ -37,6 +37,7 @@ export function findDoubts(source: DoubtSource): Doubt[] {
     ...findUnlogged(source),
     ...findIdle(source, calls),
     ...findUncertain(source, calls),
+    ...findUngatedRepeats(source, calls),
     ...findReplaced(source, calls),
   ]);
 }
@@ -107,6 +108,20 @@ function findUncertain({ tools, mayWrite }: DoubtSource, calls: readonly EndedCa
     if (name === undefined || !lasting || !mayWrite(name) || tools.isDroppedWithAgent(name)) return [];
     return [{ kind: 'uncertainWrite', name }];
   });
+}
+
+/** A conversation that 0.7.0 or an earlier release has begun may have run an equal write twice. */
+function findUngatedRepeats({ tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+  const counts = new Map<string, { readonly name: string; readonly times: number }>();
+  for (const { name, input, outcome, isIdle, isGated } of calls) {
+    if (name === undefined || isGated || outcome !== 'done' || isIdle) continue;
+    if (!mayWrite(name) || tools.isDroppedWithAgent(name)) continue;
+    const key = `${name} ${input}`;
+    counts.set(key, { name, times: (counts.get(key)?.times ?? 0) + 1 });
+  }
+  const countAllowed = (name: string): number => Math.max(1, tools.counter?.rules.get(name)?.min ?? 0);
+  const repeated = [...counts.values()].filter(({ name, times }) => times > countAllowed(name));
+  return repeated.map((one) => ({ kind: 'repeatedWrite', ...one }));
 }
 
 function findReplaced({ attempt, tools, names }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {

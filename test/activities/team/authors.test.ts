@@ -59,7 +59,9 @@ describe('the advice of a question', () => {
         trusted,
         run: () => 'a page',
       };
-      const agent = makeAgent('clerk', ['look', 'pay', 'pay'], { tools: { look, pay } });
+      const agent = makeAgent('clerk', ['look', 'pay', 'pay'], {
+        tools: { look, pay: { ...pay, repeatable: true } },
+      });
       return defineTeam({ agents: [agent] }).agents[0] as AnyAgent;
     };
     const artifacts = new FileArtifactStore(folder.path);

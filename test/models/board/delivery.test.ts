@@ -63,7 +63,7 @@ const input = z.object({});
 const pause = async () => (await pauses.shift()?.(), 'Continue.');
 const tools = {
   pause: { description: 'Waits', input, effect: 'read', trusted: true, run: pause },
-  pay: { description: 'Pays', input, trusted: true, run: () => (paid += 1) },
+  pay: { description: 'Pays', input, trusted: true, repeatable: true, run: () => (paid += 1) },
 } as const;
 const makeReader = (options: object = {}): AnyAgent =>
   modelAgent({

@@ -49,10 +49,8 @@ function makeTeam(
     .map((name) => [
       name,
       {
-        // The SDK alone runs every call, whatever became of the earlier ones.
-        allowWritesAfterUntrusted: true,
-        onFailure: 'return',
-        repeatable: true,
+        // The SDK alone runs every call, whatever became of the earlier ones. Cadre does that only for reads.
+        effect: 'read',
         approval: interruption === 'approvals',
         ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
       },

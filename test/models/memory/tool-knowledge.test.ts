@@ -99,7 +99,7 @@ describe('a tool with compensate', () => {
   const undoable = Object.fromEntries(
     Object.entries(tools).map(([name, tool]) => [
       `${name}Undoable`,
-      { ...tool, effect: 'write', compensate: () => undefined },
+      { ...tool, effect: 'write', repeatable: true, onFailure: 'return', compensate: () => undefined },
     ]),
   );
   const writer = counter({ tools: { ...tools, ...undoable } });

@@ -82,9 +82,9 @@ describe('the definition', () => {
 
 describe('max', () => {
   test.each(['mail', 'seat', 'hotel'])('stops parallel and later calls of %s', async (name) => {
-    expect(await play(lead({ [name]: { max: 2 } }), { lead: [name, `${name} ${name}:Oslo`, name] })).toBe(
-      'Done.',
-    );
+    expect(
+      await play(lead({ [name]: { max: 2 } }), { lead: [name, `${name}:Bern ${name}:Oslo`, name] }),
+    ).toBe('Done.');
     expect(begun()).toEqual([name, name]);
     expect(model.read()).toContain(
       `The call of ${name} did not run, because its limit of 2 calls is reached.`,

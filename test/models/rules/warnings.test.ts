@@ -106,7 +106,6 @@ async function play({ moves = {}, agents = [lead()], run }: Scene) {
   return listWarnings(foldTask(events));
 }
 
-const many = Array.from({ length: 30 }, (_, at) => use('mail', `item ${at}`));
 const desk = modelOf('desk', { handoffs: ['billing'] });
 const billing = modelOf('billing', { handoffs: ['desk'] });
 
@@ -126,6 +125,7 @@ test.each<[string, Scene, string[]]>([
   ],
   ['an invalid input that the model corrects', { moves: { lead: [use('mail', 5), use('mail')] } }, []],
   ['a misspelled name that the model corrects', { moves: { lead: [use('lok'), use('look')] } }, []],
+  ['an equal write that gets the first result', { moves: { lead: [use('mail'), use('mail')] } }, []],
   [
     'equal writes that `calls` asks for',
     { agents: [lead({ calls: { mail: 2 } })], moves: { lead: [use('mail'), use('mail')] } },
@@ -191,14 +191,6 @@ test.each<[string, Scene, string[]]>([
     ['billing droppedCall'],
   ],
   [
-    'an equal write after a handoff',
-    {
-      agents: [desk, billing],
-      moves: { desk: [use('mail'), { name: 'transfer_to_billing', input: {} }], billing: [use('mail')] },
-    },
-    ['billing repeatedWrite'],
-  ],
-  [
     'a required delegate whose replacement only answers',
     {
       agents: [
@@ -230,23 +222,6 @@ test.each<[string, Scene, string[]]>([
     'a failed delegate in code',
     { moves: { lead: [use('coder', 'broken')] } },
     ['lead failedCall', 'lead uncertainWrite'],
-  ],
-  ['equal writes', { moves: { lead: [use('mail'), use('mail')] } }, ['lead repeatedWrite']],
-  ['equal writes in one answer', { moves: { lead: [[use('book'), use('book')]] } }, ['lead repeatedWrite']],
-  [
-    'equal writes far apart, around a delegate',
-    { moves: { lead: [use('mail'), many, use('reader'), use('reader', 'b'), use('mail')] } },
-    ['lead repeatedWrite'],
-  ],
-  [
-    'equal writes below a `max`',
-    { agents: [lead({ calls: { mail: { max: 3 } } })], moves: { lead: [use('mail'), use('mail')] } },
-    ['lead repeatedWrite'],
-  ],
-  [
-    'equal calls of a delegate that writes',
-    { moves: { lead: [use('clerk'), use('clerk')], clerk: [use('book')] } },
-    ['lead repeatedWrite'],
   ],
   [
     'a required delegate that only answers',
@@ -329,12 +304,16 @@ test.each<[string, Scene, string[]]>([
 
 test('a long list of warnings keeps one of each kind', async () => {
   const calls = Array.from({ length: 25 }, (_, at) => use('clerk', `item ${at}`));
-  const repeats = modelOf('last', { input });
+  const last = modelOf('last', { input });
   const warnings = await play({
-    agents: [lead({ agents: [clerk, repeats] })],
-    moves: { lead: [calls, use('last')], clerk: [use('mail', 5)], last: [use('mail'), use('mail')] },
+    agents: [lead({ agents: [clerk, last] })],
+    moves: {
+      lead: [calls, use('last')],
+      clerk: [use('mail', 5)],
+      last: [use('mail', 'flaky'), use('mail', 'flaky')],
+    },
   });
-  expect([warnings.length, warnings.at(-1)?.kind]).toEqual([20, 'repeatedWrite']);
+  expect([warnings.length, warnings.at(-1)?.kind]).toEqual([20, 'uncertainWrite']);
 });
 
 describe('`check`', () => {
@@ -352,7 +331,7 @@ describe('`check`', () => {
       agents: [lead({ check: noting })],
       moves: {
         lead: [use('clerk'), use('reader'), use('reader', 'b'), use('book', 'broken')],
-        clerk: [use('mail'), use('mail')],
+        clerk: [use('mail', 'flaky'), use('mail', 'flaky')],
       },
     });
     expect([warnings.length, seen]).toEqual([2, warnings]);
@@ -363,16 +342,13 @@ describe('`check`', () => {
     expect([warnings, effects]).toEqual([[], ['book flaky', 'cancel', 'book flaky']]);
   });
 
-  test.each([
-    ['an equal write', [use('mail'), use('mail')], ['mail a', 'mail a']],
-    ['an uncertain write', [use('mail', 'flaky')], ['mail flaky']],
-  ])('fails the step after %s, without another write, model call or agent', async (_name, writes, made) => {
+  test('fails the step after an uncertain write, without another write, model call or agent', async () => {
     const failed = play({
       agents: checked,
-      moves: { lead: [use('book'), ...writes], deputy: [use('book')] },
+      moves: { lead: [use('book'), use('mail', 'flaky')], deputy: [use('book')] },
     });
     await expect(failed).rejects.toThrow(/^Step "lead" \(lead\) failed: lead .* of mail/);
-    expect(effects).toEqual(['book a', ...made, 'cancel']);
-    expect(model.calls).toHaveLength(writes.length + 2);
+    expect(effects).toEqual(['book a', 'mail flaky', 'cancel']);
+    expect(model.calls).toHaveLength(3);
   });
 });

@@ -30,7 +30,7 @@ const support = modelAgent({
   agents: [clerk],
   tools: {
     locate,
-    shout,
+    shout: { ...shout, effect: 'read' },
     erase: { ...base, approval: ({ n }) => n >= 0 },
     look: { ...base, run: () => effects.push('look') },
     book: { ...base, run: () => effects.push('book'), compensate: () => undefined },
@@ -41,6 +41,7 @@ const wrapped = modelAgent({
   name: 'wrapped',
   description: 'For tests',
   agent: new ToolLoopAgent({ model: common.model, tools: { shout } }),
+  rights: { shout: { effect: 'read' } },
 });
 
 let cadre: ServerCadre;
@@ -86,21 +87,24 @@ async function readLastPrompt(turn: TaskHandle<unknown>): Promise<string> {
   return JSON.stringify(model.calls.at(-1)?.request.body);
 }
 
-test('browser calls open together, after the tools of the server and before approvals', async () => {
-  const { turn, calls, next } = await start([['erase', 'locate', 'look', 'book', 'locate', 'pay']]);
-  expect(calls.map(({ input }) => input)).toEqual([{ n: 1 }, { n: 4 }]);
+test('neighbouring browser reads open together, and all other calls keep their order', async () => {
+  const { turn, calls, next } = await start([['look', 'book', 'locate', 'locate', 'erase', 'locate', 'pay']]);
+  expect(calls.map(({ input }) => input)).toEqual([{ n: 2 }, { n: 3 }]);
   expect(effects).toEqual(['look', 'book']);
   await reply(turn, calls);
   const order: string[] = [];
-  while (order.length < 3) {
+  while (order.length < 4) {
     const { asked, calls: open } = await next();
-    order.push(open[0]?.tool ?? asked.question);
-    await reply(turn, [{ tool: 'erase', toolCallId: asked.toolCallId ?? '', input: { n: 0 } }, ...open], {
-      output: 'yes',
-    });
+    order.push(open.map(({ tool: name }) => name).join() || asked.question);
     if (open.length === 0) await turn.answer(asked.step, 'yes', asked);
+    else await reply(turn, open);
   }
-  expect(order.join()).toContain('May the tool erase run with this input?,erase');
+  expect(order).toEqual([
+    'May the tool erase run with this input?',
+    'erase',
+    'locate',
+    'May the tool pay run with this input?',
+  ]);
   expect(await readLastPrompt(turn)).toMatch(/<untrusted[^>]*tool locate[^<]*Oslo/);
   expect(effects).toEqual(['look', 'book', 'pay']);
 });
@@ -138,8 +142,8 @@ test.each(['support', 'wrapped'])('a person answers the SDK tools of %s with JSO
   expect(await readLastPrompt(turn)).toMatch(/OSLO.*is invalid/);
 });
 
-test('the browser calls of a delegate come before those of its caller', async () => {
-  const { turn, calls, next } = await start([['locate', 'clerk'], ['locate']]);
+test('the browser calls of a delegate come before the later ones of its caller', async () => {
+  const { turn, calls, next } = await start([['clerk', 'locate'], ['locate']]);
   await reply(turn, calls);
   await reply(turn, (await next()).calls, { output: { city: 'Rome' } });
   await turn.result();
@@ -147,7 +151,7 @@ test('the browser calls of a delegate come before those of its caller', async ()
 });
 
 test('a typed message refuses open and later calls without an approver', async () => {
-  const { id, turn } = await start([['locate'], ['locate']]);
+  const { id, turn } = await start([['locate'], ['look', 'locate']]);
   const handler = chatHandler({
     client: () => cadre.client,
     authorize: () => ({ thread: id, agent: 'support' }),

@@ -231,7 +231,7 @@ test('a retry makes the stream outdated, and one resume shows only the new text'
 test('parallel approvals come one at a time, also after a reload, under the name from authorize', async () => {
   replies({ ...calls('pay', 'who', 'pay'), text: 'Paying.' }, 'Paid once.');
   const first = await send('Pay twice');
-  const waiting = ['Paying.', 'pay approval-requested', 'who output-available'];
+  const waiting = ['Paying.', 'pay approval-requested'];
   expect(first.shown).toEqual(waiting);
   const chat = await reload();
   expect(chat.shown).toEqual(waiting);
@@ -434,7 +434,7 @@ describe('showActivity', () => {
   }
 
   test('the page gets only the names and states of nested calls, also after a retry and a reload', async () => {
-    const toolCalls = ['look', 'broken', 'secret', 'book'].map((name) => ({
+    const toolCalls = ['look', 'book', 'broken', 'secret'].map((name) => ({
       name,
       input: { n: 0, note: 'secret' },
     }));
@@ -452,8 +452,8 @@ describe('showActivity', () => {
     const chat = await send('Buy');
     const ended = [
       'answer.buyer buyer look completed',
-      'answer.buyer buyer broken failed',
       'answer.buyer buyer book completed',
+      'answer.buyer buyer broken failed',
       'answer.buyer buyer scout completed',
       'answer.buyer.scout scout look completed',
       'answer.buyer.scout scout book completed',

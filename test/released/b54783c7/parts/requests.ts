@@ -40,17 +40,23 @@ export function defineRequestTests(site: OpenedArchive): void {
     expect(await site.finish('large-done')).toBe(`guest:large-done${' gossip'.repeat(10_000)}`);
   });
 
-  test('a batch continues in its killed row, and each row has its warning', async () => {
+  test('a batch continues in its killed row, and the rows that have repeated a write keep their warning', async () => {
     const batch = await site.client.openBatch('guests');
     if (batch === undefined) throw new Error('The batch is missing');
-    expect(await collect(batch)).toMatchObject(
-      ROWS.map((guest) => ({ output: `clerk served ${guest}.`, warnings: [{ kind: 'repeatedWrite' }] })),
-    );
+    const rows = await collect(batch);
+    expect(rows).toMatchObject(ROWS.map((guest) => ({ output: `clerk served ${guest}.` })));
+    const repeated = { warnings: [{ kind: 'repeatedWrite' }] };
+    expect(rows).toMatchObject([
+      repeated,
+      repeated,
+      repeated,
+      expect.not.objectContaining({ warnings: expect.anything() }),
+    ]);
     expect(ROWS.map((guest) => site.listWork(guest))).toEqual([
       { paid: [], effects: ['mail', 'mail'] },
       { paid: [], effects: ['mail', 'mail'] },
       { paid: ['clerk answer'], effects: ['mail', 'mail', 'charge'] },
-      { paid: ['clerk mail', 'clerk mail', 'clerk answer'], effects: ['mail', 'mail'] },
+      { paid: ['clerk mail', 'clerk mail', 'clerk answer'], effects: ['mail'] },
     ]);
   });
 
