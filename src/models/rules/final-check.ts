@@ -125,7 +125,7 @@ class FinalCheck implements AgentPart {
   private findCutOff(conversation: Conversation): CutOff | undefined {
     const { cutOff, repairs, isCutOffAccepted } = conversation.transcript.state;
     if (cutOff === undefined || isCutOffAccepted || !hasCurrentTerms(conversation)) return undefined;
-    // The model had ended its work by itself. Only the form of its answers was wrong.
+    // The model had already ended its work. Only the form of its answers was wrong.
     if (cutOff === 'repairs' && repairs >= REPAIRS_MAXIMUM) return undefined;
     const hasWritten = conversation.tools.log.calls.some(
       ({ name, outcome, isIdle }) =>
