@@ -79,6 +79,7 @@ const clerk = (name: string, more: object) =>
         description: 'Upgrades',
         input: z.object({ task: z.string() }),
         trusted: true,
+        onFailure: 'return',
         run: changeOf(name),
         compensate: undoOf(name),
       },

@@ -42,17 +42,17 @@ class FinalCheck implements AgentPart {
     private readonly delegates: Delegates,
   ) {}
 
-  beforeRound({ transcript: { state } }: Conversation): Promise<void> {
-    state.isUnfinished = undefined;
-    if (this.kinds.hasWrites) state.checksWork = true;
+  beforeRound(conversation: Conversation): Promise<void> {
+    conversation.transcript.state.isUnfinished = undefined;
+    this.applyCurrentTerms(conversation);
     return Promise.resolve();
   }
 
   afterTools(conversation: Conversation, counts: readonly CallCount[]): void {
-    const { context, tools, transcript } = conversation;
+    const { context, tools } = conversation;
     if (hasCurrentTerms(conversation)) markOpenWrites(tools, this.kinds, hasHandedWork(context));
     // The next answer is new, even if an earlier release has requested this one.
-    if (counts.length > 0 && this.kinds.hasWrites) transcript.state.checksWork = true;
+    if (counts.length > 0) this.applyCurrentTerms(conversation);
   }
 
   async checkAnswer(
@@ -84,6 +84,13 @@ class FinalCheck implements AgentPart {
     const shortfall = await this.findShortfall(conversation, ask, undefined, later);
     if (shortfall !== undefined && !reportInsteadOfFailing(conversation))
       throw makeIncompleteError(shortfall, text);
+  }
+
+  /** Makes the final check apply from the next answer on. The calls of an earlier release stay outside of it. */
+  private applyCurrentTerms(conversation: Conversation): void {
+    if (!this.kinds.hasWrites || hasCurrentTerms(conversation)) return;
+    const { length } = conversation.tools.log.calls;
+    Object.assign(conversation.transcript.state, { checksWork: true, uncheckedCalls: length || undefined });
   }
 
   /** Returns undefined if the work is finished. Makes the recovery check only if nothing else decides. */
@@ -123,14 +130,16 @@ class FinalCheck implements AgentPart {
 
   /** Returns the limit that has ended the agent's work after a write, unless its `check` has accepted that. */
   private findCutOff(conversation: Conversation): CutOff | undefined {
-    const { cutOff, repairs, isCutOffAccepted } = conversation.transcript.state;
+    const { cutOff, repairs, isCutOffAccepted, uncheckedCalls } = conversation.transcript.state;
     if (cutOff === undefined || isCutOffAccepted || !hasCurrentTerms(conversation)) return undefined;
     // The model had already ended its work. Only the form of its answers was wrong.
     if (cutOff === 'repairs' && repairs >= REPAIRS_MAXIMUM) return undefined;
-    const hasWritten = conversation.tools.log.calls.some(
-      ({ name, outcome, isIdle }) =>
-        outcome === 'done' && !isIdle && (name === undefined || this.kinds.writesOutside(name)),
-    );
+    const hasWritten = conversation.tools.log.calls
+      .slice(uncheckedCalls)
+      .some(
+        ({ name, outcome, isIdle }) =>
+          outcome === 'done' && !isIdle && (name === undefined || this.kinds.writesOutside(name)),
+      );
     return hasWritten ? cutOff : undefined;
   }
 

@@ -349,7 +349,7 @@ describe('`once` inside a tool', () => {
     ['counts once if the tool returns', () => null, {}, 1],
     ['counts once if the tool runs again after a question', askPerson, {}, 1],
     ['counts once in a tool with compensate', askPerson, { compensate: () => undefined }, 1],
-    ['is discarded if the tool then throws', askAndThrow, {}, 0],
+    ['is discarded if the tool then throws', askAndThrow, { onFailure: 'return' }, 0],
   ])('%s', async (_case, after, more, expected) => {
     const saved = await save(makeClerk(after, more), { answers: { ok: 'yes', '1.ok': 'yes' } });
     expect(saved.counter('n').value()).toBe(expected);

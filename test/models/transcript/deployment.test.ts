@@ -251,7 +251,8 @@ describe('a step of an earlier release', () => {
   test('does not run a call that was rejected then', async () => {
     const strict = clerk({}, { input: z.object({ dollars: z.int() }) });
     await inEarlierRelease(() => fails(step.run(strict, inOrder(refund(49.5), refund(50), DOWN))));
-    await leavesWork(step.run(clerk({ maxSteps: 1 }), inOrder()));
+    // The earlier release has made the write, so the limit does not fail the step.
+    await step.run(clerk({ maxSteps: 1 }), inOrder());
     expect(inputs()).toEqual([{ dollars: 50 }]);
     expect(step.requests.map(resultsIn)).toEqual([['The tool refund was not run', 'refund 1']]);
   });

@@ -22,17 +22,12 @@ test('a cassette of the release answers all calls, with thinking blocks and a la
     EFFECTS: join(folder.path, 'effects.log'),
   });
   try {
-    const called = [
-      await callAgent(clerk, 'guest:taped'),
-      await callAgent(concierge, 'guest:taped'),
-      await callAgent(auditor, 'guest:taped'),
-    ];
-    expect(called.map(({ output }) => output)).toEqual([
-      'clerk served taped',
-      'concierge served taped',
-      { guest: 'taped' },
-    ]);
-    expect(called[2]?.decisions).toContainEqual(expect.objectContaining({ type: 'toolsEnded' }));
+    const called = [await callAgent(clerk, 'guest:taped'), await callAgent(concierge, 'guest:taped')];
+    expect(called.map(({ output }) => output)).toEqual(['clerk served taped', 'concierge served taped']);
+    // The auditor has written before its limit, so its recorded answer no longer completes the step.
+    await expect(callAgent(auditor, 'guest:taped')).rejects.toThrow(
+      /stopped at its step limit after a write\. The answer was: .*taped/,
+    );
   } finally {
     await cassette.close();
   }

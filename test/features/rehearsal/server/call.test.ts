@@ -602,9 +602,9 @@ test('a new first model also gets the calls that a fallback has answered', async
 });
 
 test('a flaw that the recorded answer has too is compared', async () => {
-  model.becomes(({ messages }) => (messages.length === 1 ? calling('invented') : 'Done.'));
+  model.becomes(({ turn }) => [calling('invented'), calling('look')][turn - 1] ?? 'Done.');
   const id = await record('clerk', 'Hello');
-  expect(await rehearse(id)).toMatchObject([{ kind: 'rehearsed' }, { kind: 'rehearsed' }]);
+  expect((await rehearse(id)).map(({ kind }) => kind)).toEqual(['rehearsed', 'rehearsed', 'rehearsed']);
 });
 
 test('the call of a framework is not rehearsed', async () => {
