@@ -25,4 +25,9 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
     at: 'docs/guides/mcp.md:74: $ cadre run locate',
     changelog: 'An MCP session belongs to one task or thread',
   },
+  {
+    check: 'runs',
+    at: 'docs/guides/required-work.md:176: $ cadre run report',
+    changelog: 'An equal write does not run twice by itself',
+  },
 ];

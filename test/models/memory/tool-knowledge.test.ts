@@ -174,9 +174,10 @@ describe('memory', () => {
 });
 
 test('code between two conversations sees the delegates of the first, and those of the second overwrite it', async () => {
-  const assigning = (name: string) => agent(name, (_, { knowledge }) => knowledge.register('r').assign(name));
+  const assigning = (name: string) =>
+    agent(name, (_, { knowledge }) => knowledge.register('r').assign(name), { effect: 'read' });
   const delegates = ['one', 'two', 'three'].map(assigning);
-  const idle = agent('idle', () => null);
+  const idle = agent('idle', () => null, { effect: 'read' });
   const [first, second] = ['first', 'second'].map((name) =>
     counter({ name, instructions: name, agents: [...delegates, idle] }),
   ) as [AnyAgent, AnyAgent];

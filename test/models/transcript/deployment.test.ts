@@ -120,9 +120,10 @@ test('an approved input keeps its random default and its dates', async () => {
   expect(made).toBeGreaterThan(approved);
 });
 
-test('equal calls have their own keys, in every attempt', async () => {
-  await fails(step.run(clerk(), inOrder(refund(5), refund(5), DOWN)));
-  await step.run(clerk(), inOrder(refund(5)));
+test('equal calls of a repeatable tool have their own keys, in every attempt', async () => {
+  const agent = clerk({}, { repeatable: true });
+  await fails(step.run(agent, inOrder(refund(5), refund(5), DOWN)));
+  await step.run(agent, inOrder(refund(5)));
   expect(refunds.map(({ key }) => key.slice(-2))).toEqual(['-1', '-2', '-3']);
   expect(resultsIn(step.requests.at(-1))).toEqual(['refund 1', 'refund 2', 'refund 3']);
 });
@@ -266,7 +267,7 @@ describe('a step of an earlier release', () => {
   });
 
   test('keeps the names of its question and its keys', async () => {
-    const agent = (instructions: string) => clerk({ instructions }, { approval: true });
+    const agent = (instructions: string) => clerk({ instructions }, { approval: true, repeatable: true });
     await inEarlierRelease(() => asks(step.run(agent('Refund.'), inOrder(refund(5), refund(5)), YES)));
     const answers = { ...YES.answers, '1-2.approval': 'yes', '1-3.approval': 'yes' };
     await fails(step.run(agent('Be polite.'), inOrder(DOWN), { answers }));
