@@ -10,7 +10,7 @@ export function agent(
   options: Partial<
     Pick<
       AgentDefinition<unknown, unknown>,
-      'policy' | 'pool' | 'skills' | 'compensate' | 'compensation' | 'budget' | 'trusted'
+      'policy' | 'pool' | 'skills' | 'compensate' | 'compensation' | 'budget' | 'trusted' | 'effect'
     >
   > = {},
 ): AnyAgent {
