@@ -86,7 +86,14 @@ test("a hook's own model call is counted and paid once, although its prompt has 
 describe.each([6, 7] as const)('AI SDK %i', (version) => {
   test('a delegate and a handoff repeat no event, and `activeTools` does not hide them', async () => {
     const helper = (name: string) =>
-      defineAgent({ name, description: 'Knows', input: z.object({}), output: z.string(), act: () => name });
+      defineAgent({
+        name,
+        description: 'Knows',
+        input: z.object({}),
+        output: z.string(),
+        trusted: true,
+        act: () => name,
+      });
     const events: string[] = [];
     const model = ScriptedModel.imitate(MODEL, ({ turn, tools }) => calling(tools[turn]?.name ?? '', {}));
     const settings = {

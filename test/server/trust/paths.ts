@@ -523,7 +523,7 @@ export const PATHS = {
         call([desk, team.office], TEXT, { trusted: false }),
       ),
     ),
-    trusted: runs(arbitrated([team.hiredYes, team.hiredNo], TEXT)),
+    trusted: runs(arbitrated([team.ownYes, team.ownNo], TEXT)),
     speaker: AS_FOR_CALL,
   },
   'an aggregator': {
@@ -532,7 +532,7 @@ export const PATHS = {
       inPlan({ reader: [TEXT], aggregator: [PROBE] }, [step('first', 'reader')]),
     ),
     trusted: runs(inPlan({ desk: [TEXT], aggregator: [PROBE] }, [step('first', 'desk')])),
-    speaker: runs(inPlan({ aggregator: [PROBE] }, [step('first', 'reader')], TEXT)),
+    speaker: sees({ text: 'plain' }, inPlan({ aggregator: [PROBE] }, [step('first', 'reader')], TEXT)),
   },
   "a voter's input": {
     // A voter cannot ask.

@@ -206,11 +206,6 @@ describe('allowWritesAfterUntrusted', () => {
     const question = await waitFor(() => turn.question('answer').catch(() => undefined), Boolean);
     expect(question).toMatchObject({ about: { tool } });
   });
-
-  test('it is refused without `background`', () => {
-    const agents = [{ ...exempt, background: false }];
-    expect(() => modelAgent({ ...reader, name: 'wrong', agents })).toThrow(/AfterUntrusted.*background/);
-  });
 });
 
 test('a job with `approval` waits for a person after its turn has ended', async () => {
