@@ -20,6 +20,7 @@ import type { ArtifactStore } from '../../storage/artifact-store';
 import type { Effect, EffectLedger, EffectStanding, Intent } from '../../storage/ledger/effect-ledger';
 import { readEffect } from '../../storage/ledger/read-effect';
 import { load, store } from '../../storage/stored-values';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import type { AgentLog } from '../agent-log';
 import type { RecordCheck } from '../attempt/record-check';
 import { LATE, within } from '../../util/waiting';
@@ -82,6 +83,7 @@ export function makeOnce(scope: OnceScope): Once {
   const last = new LastEffect(scope);
   return async (name, run, options = {}) => {
     checkEffect(name, run);
+    refuseUnknownOptions('`once`', options, { reconcile: true, notApplied: true, isSecondTry: true });
     if (taken.has(name) && !options.isSecondTry) {
       throw new CadreError(
         'EffectInvalid',

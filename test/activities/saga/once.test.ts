@@ -250,6 +250,12 @@ describe('the name of an effect', () => {
   });
 });
 
+test('a misspelt option is refused before the effect runs', async () => {
+  const typo = { reconsile: ignore } as object;
+  await expect(attempt()('charge', charge, typo)).rejects.toThrow('`reconsile` is not an option');
+  expect(world).toEqual([]);
+});
+
 describe('an attempt', () => {
   test('that is aborted starts no effect', async () => {
     const reason = new Error('cancelled');
