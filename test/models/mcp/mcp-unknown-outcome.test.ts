@@ -78,7 +78,7 @@ test('an interrupted write waits for a person, and each retry allows one more tr
   expect(remote.calls).toHaveLength(3);
 });
 
-test('an interrupted read runs again by itself', async () => {
+test('an interrupted read runs again without a question', async () => {
   remote.troubles.push(hang);
   expect([await shop('reader', 'buy'), remote.calls.length]).toEqual([[], 2]);
 });
