@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NativeConnection } from '@temporalio/worker';
 import { z } from 'zod';
-import { defineTask, defineTeam, modelAgent } from '../../../src';
+import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { CadreClient } from '../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { connect } from '../../../src/client/connection/connection';
@@ -58,16 +58,42 @@ function makeShop(name: string, browser: McpServer) {
   return { agent, task };
 }
 
+const waiter = defineAgent({
+  name: 'waiter',
+  description: 'Waits',
+  input: z.string(),
+  output: z.string(),
+  act: (name) => until(() => resumed.has(name)).then(() => name),
+});
+
+/** Returns a task whose second shopper starts while the first one waits for its approval. */
+function makeOvertaking({ agent }: ReturnType<typeof makeShop>) {
+  return defineTask({
+    name: 'overtake',
+    description: 'Shops',
+    input: z.object({}),
+    run: (_input, { call }) =>
+      Promise.all([
+        call(agent, '<<open cart, buy>>'),
+        call(waiter, 'asked').then(() => call(agent, '<<look>>')),
+      ]),
+  });
+}
+
 beforeAll(async () => {
   installRuntime('ERROR');
   [server] = await Promise.all([startDevServer(), remote.start()]);
+  const remoteShop = makeShop('remote', { url: remote.url, tools });
   const shops = [
     makeShop('local', program),
-    makeShop('remote', { url: remote.url, tools }),
+    remoteShop,
     makeShop('shared-local', { ...program, shared: true }),
     makeShop('shared-remote', { url: remote.url, tools, shared: true }),
   ];
-  const team = defineTeam({ agents: shops.map(({ agent }) => agent), tasks: shops.map(({ task }) => task) });
+  const team = defineTeam({
+    agents: [waiter, ...shops.map(({ agent }) => agent)],
+    tasks: [makeOvertaking(remoteShop), ...shops.map(({ task }) => task)],
+  });
   const shared = { cadre: 'shop', artifacts: new FileArtifactStore(join(folder.path, 'store')) };
   const ledger = new FileLedger(join(folder.path, 'ledger.db'));
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
@@ -141,7 +167,7 @@ describe.each(['local', 'remote'])('the session of a %s server', (name) => {
 });
 
 test('a step that waits for an approval keeps its session from a parallel step', async () => {
-  const task = await start('remote', [['open cart, buy', 'pause asked, helper']]);
+  const task = await client.start('overtake', {});
   const findQuestion = async () => (await client.inbox()).find((item) => item.task === task.id);
   await until(async () => (await findQuestion()) !== undefined);
   resumed.add('asked');
