@@ -570,13 +570,13 @@ browserTest("the team view shows a tenant's knowledge", async () => {
   const page = await open(server.link());
   await page.getByRole('link', { name: 'Team' }).click();
   const section = page.getByRole('region', { name: 'Knowledge of a tenant' });
-  const show = async (tenant: string) => {
+  const lookUp = async (tenant: string) => {
     await section.getByLabel('Name of the tenant').fill(tenant);
     await section.getByRole('button', { name: 'Show its knowledge' }).click();
   };
-  await show('globex');
+  await lookUp('globex');
   await section.getByText('No knowledge is saved for the tenant "globex"').waitFor();
-  await show('initech');
+  await lookUp('initech');
   await section.getByText('status', { exact: true }).waitFor();
   await checkAccessible(page);
 });
