@@ -13,7 +13,7 @@ async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
 }
 
 const saveFact: TenantRow['write'] = (tenant) =>
-  runStep(tenant, ({ knowledge }) => void knowledge.per('user').set('facts').add(SECRET));
+  runStep(tenant, ({ knowledge }) => knowledge.per('user').set('facts').add(SECRET));
 
 let rowOutput = '';
 const ROW = makeStep(() => rowOutput);
