@@ -250,8 +250,8 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
   ],
 ];
 
-const settle = (playing: Promise<unknown>) =>
-  playing.then(
+const settle = (running: Promise<unknown>) =>
+  running.then(
     () => 'completes',
     (error: unknown) => (JSON.stringify(error).includes('WorkIncomplete') ? 'fails' : String(error)),
   );
