@@ -377,21 +377,13 @@ test('large records move the calls of their row to the store, where a retry find
   expect(await shownResults({ ...batch, retries: 1 })).toEqual(['answer to a', large, 'answer to c']);
 });
 
-/** Runs a range whose row fails while its call `a` is under way. Returns a function that ends the call. */
-async function failDuringCall(batch: BatchInput): Promise<(result: string) => Promise<void>> {
+/** Runs a range whose row times out while its call `a` is under way. Returns a function that ends the call. */
+async function timeOutDuringCall(batch: BatchInput): Promise<(result: string) => Promise<void>> {
   let answer: (result: string) => void = ignore;
   let late: Promise<string> = never();
   const agent = agentOf(
-    async (context) => {
-      await new Promise<void>((sent) => {
-        late = pay(context, 'a', () => {
-          sent();
-          return new Promise((resolve) => (answer = resolve));
-        });
-      });
-      throw new CadreError('AgentOutputInvalid', 'The agent fails during its call');
-    },
-    { policy: { retry: { maximumAttempts: 1 } } },
+    (context) => (late = pay(context, 'a', () => new Promise((resolve) => (answer = resolve)))),
+    { policy: { startToClose: '1 s', retry: { maximumAttempts: 1 } } },
   );
   expect(await runRange(batch, agent)).toMatchObject({ failed: 1 });
   return async (result) => {
@@ -405,7 +397,7 @@ test.each([
   ['large', 'x'.repeat(JOURNALED_MAXIMUM_BYTES)],
 ])('a %s result that arrives after its range starts no journal, and a retry uses it', async (_, result) => {
   const batch = await upload();
-  await (await failDuringCall(batch))(result);
+  await (await timeOutDuringCall(batch))(result);
   expect(filesIn(folder.path).filter((name) => name.includes('journal'))).toEqual([]);
   const retry = { ...batch, retries: 1 };
   expect(
@@ -419,7 +411,7 @@ test.each([
 
 test('a late result moves to the store with the other calls of its row', async () => {
   const batch = await upload();
-  await (await failDuringCall(batch))('late');
+  await (await timeOutDuringCall(batch))('late');
   const agent = agentOf(async (context) => {
     await pay(context, 'b', () => 'x'.repeat(JOURNALED_MAXIMUM_BYTES));
     return pay(context, 'a');
@@ -430,7 +422,7 @@ test('a late result moves to the store with the other calls of its row', async (
 
 test('a late result never replaces a result that a retry has used', async () => {
   const batch = await upload();
-  const answer = await failDuringCall(batch);
+  const answer = await timeOutDuringCall(batch);
   await runRange(
     { ...batch, retries: 1 },
     failing((context) => pay(context, 'a')),
