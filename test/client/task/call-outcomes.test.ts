@@ -46,7 +46,7 @@ beforeAll(async () => {
   // In a turn, no other step has called the agent that answers.
   const { plan } = log.state;
   const steps = (plan?.steps ?? []).flatMap(({ call, ...step }) => (call ? [step] : []));
-  state = { ...log.state, plan: { ...plan, steps } } as TaskState;
+  state = { ...log.state, plan: { ...plan, steps } };
 });
 
 interface Shape {

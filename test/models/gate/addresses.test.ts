@@ -177,7 +177,7 @@ test.each<[string, string, () => Row]>([
   ['that a person approves', 'runs', () => ({ ...afterPage(fetch(LEAK)), answers: { '2.approval': 'yes' } })],
 ])('the request of an address %s %s', async (_title, expected, makeRow) => {
   const row = makeRow();
-  const { url } = (row.scout ?? row.desk).at(-1)?.input as { url: string };
+  const { url } = ((row.scout ?? row.desk).at(-1) as ScriptedToolCall).input as { url: string };
   const { pathname, search } = new URL(url);
   expect(await play(row)).toBe(expected);
   expect(requests.includes(pathname + search)).toBe(expected === 'runs');
