@@ -306,7 +306,7 @@ export class AttemptCalls implements RecordedCalls {
     if (!(await this.begin({ ...entry, ...shown }, call.placed))) return undefined;
     this.options.check?.callBegun(this.journal.begun.length);
     const writes = mayWrite(call, this.journal.findEntry(entry.call, entry.try) ?? entry);
-    const passing = this.passGate(call, entry, writes);
+    const passing = this.waitForStart(call, entry, writes);
     this.sending.add(passing);
     const exitGate = await passing.finally(() => this.sending.delete(passing));
     const record = await this.sendAndRecord(call, entry, at).finally(exitGate);
@@ -340,7 +340,7 @@ export class AttemptCalls implements RecordedCalls {
    * Waits until the call may be sent, and returns the function that tells the gate of its end. Otherwise it records that
    * the call never began, and throws.
    */
-  private async passGate<Result>(
+  private async waitForStart<Result>(
     call: PlacedCall<Result>,
     entry: CallEntry,
     writes: boolean,

@@ -1,6 +1,9 @@
 /**
  * Decides what became of a recorded tool call. No other code interprets the fields of a record for that purpose, so
  * warnings, notes for models, replacements, forks and undo agree on whether a write may have happened.
+ *
+ * A delegate has no such record: `call-effects.ts` judges its step. A conversation keeps both kinds of outcome in its
+ * log (`models/loop/call-log.ts`), which the gate and the final check read.
  */
 import { assertNever, isRecord, valueAt } from '../values/json';
 import type { EffectOutcome } from './step-effect';

@@ -12,10 +12,10 @@ export type CutOff = 'maxSteps' | 'sameCalls' | 'repairs' | 'taskFull';
 export type NoWrites = 'readOnly' | 'idle';
 
 export const CALL_OUTCOMES = ['done', 'failed', 'refused'] as const;
-export type CallOutcome = (typeof CALL_OUTCOMES)[number];
+export type CountedOutcome = (typeof CALL_OUTCOMES)[number];
 
 /** The calls of one tool or delegate. `name` is absent for undeclared tools, and for those that do not fit into a report. */
-export type CallCount = { readonly name?: string } & { readonly [Outcome in CallOutcome]?: number };
+export type CallCount = { readonly name?: string } & { readonly [Outcome in CountedOutcome]?: number };
 
 /** The ending of a step that completed, but not cleanly. It has only declared names and counts. */
 export interface WorkReport {

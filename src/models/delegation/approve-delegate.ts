@@ -30,7 +30,6 @@ export async function approveDelegate(run: ToolRun, slot: ToolSlot, terms: Terms
   });
   if (refusal === undefined) return;
   for (const decision of decisions) run.context.decide(decision);
-  run.noteRefusal(tool);
   run.log.noteOutcome(toolCallId, classifyCall({ result: { refusal, decisions } }));
   run.noteIncomplete({ name: tool, slot, reason: refusal, mayHaveEffect: false, isRefused: true });
   throw new Error(refusal);

@@ -6,7 +6,7 @@ import type { ToolRights } from '../tools/tool-types';
 import type { Delegate } from './delegates';
 
 /** Returns the rights of a call under the trust rule. A task, and an agent in code without `effect: 'read'`, may write. */
-export function describeRights({ agent, allowWritesAfterUntrusted = false }: Delegate): ToolRights {
+export function describeTrustRights({ agent, allowWritesAfterUntrusted = false }: Delegate): ToolRights {
   // A model agent's own writes ask, and a call of a person is already a question.
   const isRead = isModelAgent(agent) || agent.name === PERSON || Reflect.get(agent, 'effect') === 'read';
   return { effect: isRead ? 'read' : 'write', allowWritesAfterUntrusted };

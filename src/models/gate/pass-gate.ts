@@ -33,14 +33,13 @@ export function passGate(tools: ToolRun, { slot, reusedKey, ...call }: GatedCall
 /** Logs that a call does not run. Returns the error for the model. */
 export function refuseCall(
   tools: ToolRun,
-  { name: tool, toolCallId }: { readonly name: string; readonly toolCallId: string },
+  { toolCallId }: { readonly toolCallId: string },
   { reason, rationale, message }: Refusal,
 ): Error {
   const isDenied = reason === 'no' || reason === 'earlierNo' || undefined;
   const isSkipped = reason === 'earlierNo' || reason === 'earlierFailure' || undefined;
-  tools.log.note(toolCallId, omitUndefined({ isDenied, isSkipped }));
+  tools.log.note(toolCallId, { outcome: 'refused', ...omitUndefined({ isDenied, isSkipped }) });
   tools.isTaskFull ||= reason === 'size';
-  tools.noteRefusal(tool);
   tools.context.decide({ type: 'toolRefused', rationale });
   return new Error(wording(message, { refusedBy: reason }));
 }

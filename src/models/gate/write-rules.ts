@@ -40,7 +40,7 @@ export const guardEqualWrite: Rule = (facts) => {
   const { rights, hasBegun, stored, count, history } = facts;
   if (stored?.reuses) return { kind: 'reuse', reason: 'repeat' };
   if (hasBegun || !history?.isWrite || rights.repeatable) return undefined;
-  const equal = history.calls.filter((call) => isEqual(call, facts) && isStanding(call));
+  const equal = history.calls.filter((call) => isEqual(call, facts) && mayBeInEffect(call));
   // An agent that has yet to make a required call does not repeat that of another agent.
   const standing = equal.filter(({ isOfOtherAgent }) => !(isOfOtherAgent && count?.isUnmet));
   const last = standing.at(-1);
@@ -66,6 +66,6 @@ export function isEqual(call: EarlierCall, { name, history }: Pick<GateFacts, 'n
   return call.name === name && call.input === history?.input;
 }
 
-function isStanding({ outcome, isIdle, hasOpenWork, isUncertain }: EarlierCall): boolean {
+function mayBeInEffect({ outcome, isIdle, hasOpenWork, isUncertain }: EarlierCall): boolean {
   return isUncertain === true || (outcome === 'done' && !isIdle && !hasOpenWork);
 }

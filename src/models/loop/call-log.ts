@@ -1,9 +1,8 @@
-/** Notes how each call of a write tool or a delegate has ended, for the warnings of its step. */
+/** Notes how each call of a write tool or a delegate has ended. The gate, the final check and the warnings read this log. */
 import type { ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
-import type { CallOutcome as RecordedOutcome } from '../../core/delegation/classify-call';
+import type { CallOutcome } from '../../core/delegation/classify-call';
 import { formatHandedCall } from '../../core/delegation/handed-calls';
 import type { CallRecord } from '../../core/delegation/types';
-import type { CallOutcome } from '../../core/delegation/work-report';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
 import { hashInput } from '../gate/writes';
@@ -12,11 +11,13 @@ import type { ToolSlot } from './open-step';
 /** The facts about a call that its result for the model does not show. */
 export type CallFacts = Partial<Omit<EndedCall, 'name' | 'input' | 'answer'>>;
 
+type JudgedFacts = CallFacts & Pick<EndedCall, 'outcome'>;
+
 export interface JudgedResult {
   readonly result: ToolResultPart;
   /** Absent for an undeclared tool. */
   readonly name: string | undefined;
-  readonly outcome: CallOutcome;
+  readonly facts: JudgedFacts;
 }
 
 /** A call of the latest answer, with the values that its entry does not keep. */
@@ -39,6 +40,8 @@ export class CallLog {
   latest: LoggedCall[] = [];
   /** The facts about the calls of the open answer, by the provider's id. */
   private readonly facts = new Map<string, CallFacts>();
+  /** The calls of the open answer that have ended. Some servers give several calls one id, so each has a copy of its facts. */
+  private readonly closed: { toolCallId: string; toolName: string; facts: JudgedFacts }[] = [];
 
   note(toolCallId: string, facts: CallFacts): void {
     this.facts.set(toolCallId, { ...this.facts.get(toolCallId), ...facts });
@@ -67,7 +70,7 @@ export class CallLog {
   }
 
   /** Notes the outcome of a call that has not run as a step. */
-  noteOutcome(toolCallId: string, outcome: RecordedOutcome): void {
+  noteOutcome(toolCallId: string, outcome: CallOutcome): void {
     if (outcome.kind === 'threw') this.note(toolCallId, { lasting: true });
     if (outcome.kind !== 'refused') return;
     this.note(toolCallId, {
@@ -77,12 +80,37 @@ export class CallLog {
     });
   }
 
-  /** Returns the facts about a call of the open answer. */
-  readFacts(toolCallId: string, outcome: CallOutcome): CallFacts & { readonly outcome: CallOutcome } {
+  /** Must run before and after a call that runs alone, so that it shares no facts with another call that has its id. */
+  forget(toolCallId: string): void {
+    this.facts.delete(toolCallId);
+  }
+
+  /** Notes that a call of the open answer has ended, and returns its facts. */
+  close(toolCallId: string, toolName: string, isDone: boolean): JudgedFacts {
+    const facts = this.readFacts(toolCallId, isDone);
+    this.closed.push({ toolCallId, toolName, facts });
+    return facts;
+  }
+
+  /** Returns the facts about the call that has this result. Call it once for each result. */
+  judge({ toolCallId, toolName, output }: ToolResultPart): JudgedFacts {
+    if (output.type === 'execution-denied') return { outcome: 'refused' };
+    const isDone = output.type !== 'error-text' && output.type !== 'error-json';
+    const index = this.closed.findIndex(
+      (call) =>
+        call.toolCallId === toolCallId &&
+        call.toolName === toolName &&
+        isDone === (call.facts.outcome === 'done'),
+    );
+    const [call] = index < 0 ? [] : this.closed.splice(index, 1);
+    return call?.facts ?? this.readFacts(toolCallId, isDone);
+  }
+
+  private readFacts(toolCallId: string, isDone: boolean): JudgedFacts {
     const { isDenied, isSkipped, ...facts } = this.facts.get(toolCallId) ?? {};
-    // Some servers give several calls one id, so the facts may be those of another call.
-    if (outcome === 'done') return { ...facts, outcome };
-    return { outcome, ...facts, ...omitUndefined({ isDenied, isSkipped }) };
+    // A parallel call may have the same id.
+    if (isDone) return { ...facts, outcome: 'done' };
+    return { outcome: 'failed', ...facts, ...omitUndefined({ isDenied, isSkipped }) };
   }
 
   /** Returns the latest calls that have written, or that a person has refused, for a handoff. */
@@ -108,12 +136,12 @@ export class CallLog {
     const answer = this.calls.length;
     this.latest = [];
     const misspelled = this.calls.filter(({ name }) => name === undefined);
-    for (const { result, name, outcome } of results) {
+    for (const { result, name, facts } of results) {
+      const { outcome } = facts;
       const index = inputs.findIndex(({ toolCallId }) => toolCallId === result.toolCallId);
       // Some servers give several calls one id, so each input is used once.
       const [call] = index < 0 ? [] : inputs.splice(index, 1);
       const onlyReads = name !== undefined && !matters(name);
-      const facts = this.readFacts(result.toolCallId, outcome);
       if (onlyReads && facts.isDenied) {
         this.calls.push({
           name,
@@ -142,6 +170,7 @@ export class CallLog {
       this.latest.push({ call: ended, toolName, input: call?.input, output, isOfProvider });
     }
     this.facts.clear();
+    this.closed.length = 0;
   }
 }
 

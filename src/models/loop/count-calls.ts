@@ -1,6 +1,6 @@
 /** Counts the results of a conversation's tool calls, for the report of its step and for the option `calls`. */
 import type { ModelMessage, ToolResultPart } from 'ai';
-import { type CallCount, type CallOutcome, addCounts } from '../../core/delegation/work-report';
+import { type CallCount, addCounts } from '../../core/delegation/work-report';
 import type { WithParts } from './part-list';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isWriteTool } from '../tools/provider-tools';
@@ -18,22 +18,13 @@ export function countCalls(
   const { tools, delegation, parts } = conversation;
   const { state, hasUncountedCalls } = conversation.transcript;
   if (hasUncountedCalls) state.hasUncountedCalls = true;
-  const refusals = tools.takeRefused();
-  const judge = ({ toolName, output }: ToolResultPart): CallOutcome => {
-    if (output.type === 'execution-denied') return 'refused';
-    if (output.type !== 'error-text' && output.type !== 'error-json') return 'done';
-    const index = refusals.indexOf(toolName);
-    if (index < 0) return 'failed';
-    refusals.splice(index, 1);
-    return 'refused';
-  };
   const results = messages.flatMap(listResults).map((result): JudgedResult => {
     const { toolName } = result;
     const isNamed = declared.includes(toolName) && PLAIN_NAME.test(toolName);
-    return { result, name: isNamed ? toolName : undefined, outcome: judge(result) };
+    return { result, name: isNamed ? toolName : undefined, facts: tools.log.judge(result) };
   });
   const counts = results.map(
-    ({ name, outcome }): CallCount => ({ ...omitUndefined({ name }), [outcome]: 1 }),
+    ({ name, facts }): CallCount => ({ ...omitUndefined({ name }), [facts.outcome]: 1 }),
   );
   const isDelegate = (name: string): boolean => Object.hasOwn(delegation?.tools ?? {}, name);
   tools.log.add(messages, results, (name) => isDelegate(name) || isWriteTool(conversation, name));

@@ -6,7 +6,7 @@ import type { AnyAgent } from '../../activities/define-agent';
 import { readChecked } from '../act';
 import { isAgent } from '../delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from './declared-tools';
-import { describeRights, returnsReceipt } from '../delegation/code-delegates';
+import { describeTrustRights, returnsReceipt } from '../delegation/code-delegates';
 import { reachesAnyHost } from './known-addresses';
 import { listOwnRules } from './plan-call';
 import { isRestrictedWrite } from './trust';
@@ -63,7 +63,7 @@ function listWritingDelegates(caller: AnyAgent, team: readonly AnyAgent[]): Sour
     const agent = entry.isNamed ? team.find((one) => one.name === entry.agent.name) : entry.agent;
     if (agent === undefined || entry.background || entry.approval) return [];
     const option = entry.isHandoff ? undefined : `the entry of ${name} in \`agents\``;
-    return isRestrictedWrite(describeRights({ ...entry, agent })) ? [{ name, option }] : [];
+    return isRestrictedWrite(describeTrustRights({ ...entry, agent })) ? [{ name, option }] : [];
   });
 }
 

@@ -16,7 +16,7 @@ import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes, splitName } from './tool-names';
 import type { ToolRun } from './tool-run';
-import type { Ran, RecordedOutput, ToolCall, ToolRights } from './tool-types';
+import type { ToolRecord, RecordedOutput, ToolCall, ToolRights } from './tool-types';
 
 export interface PlannedCall {
   readonly call: ToolCall;
@@ -33,7 +33,7 @@ export interface PlannedCall {
   /** A person must approve the call if one of them applies. */
   readonly rules: readonly ToolApproval[];
   /** The record with an earlier result. The tool then does not run. */
-  readonly reused: Ran | undefined;
+  readonly reused: ToolRecord | undefined;
   readonly isAfterUntrusted: boolean;
   /** The version of the workspace before the call. */
   readonly workspace: StoredFolder | undefined;
@@ -124,7 +124,7 @@ export function chooseLane(
   return browser ? 'browser' : 'server';
 }
 
-function makeRepeatRecord(name: string, first: RecordedOutput | undefined): Ran {
+function makeRepeatRecord(name: string, first: RecordedOutput | undefined): ToolRecord {
   const { note, decision } = describeReuse(name, first !== undefined);
   const result = first ?? { output: null, modelOutput: { type: 'text', value: '' } };
   return { ...result, reused: true, note, decisions: [decision] };
@@ -161,6 +161,7 @@ function describeUse(
     cause,
     ...terms,
     exclusive: rights.effect !== 'read' || hasApproval || undefined,
+    isRead: (rights.effect === 'read' && hasApproval) || undefined,
     trusted: rights.trusted || undefined,
   });
 }

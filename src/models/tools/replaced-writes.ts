@@ -3,7 +3,7 @@ import type { Ask } from '../../activities/questions/ask';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { callKey } from '../../storage/calls/call-journal';
 import type { ToolRun } from './tool-run';
-import type { Ran, ToolCall } from './tool-types';
+import type { ToolRecord, ToolCall } from './tool-types';
 
 /** Returns the replaced agent that has called this write tool, if there is one. */
 export function findReplacedCaller(tools: ToolRun, { name, rights }: ToolCall): string | undefined {
@@ -22,12 +22,12 @@ export function findReplacedResult(
   call: ToolCall,
   input: unknown,
   before: number,
-): Ran | undefined {
+): ToolRecord | undefined {
   if (findReplacedCaller(tools, call) === undefined) return undefined;
   const write = tools.attempt.replacement?.writes.completed.get(makeToolKey(call.name, input, before));
   // The result of an untrusted tool must not reach a model as trusted text.
   if (write === undefined || (call.rights.trusted === true && !write.isTrusted)) return undefined;
-  const { output, modelOutput, modelOutputError, files, knowledge } = write.result as Ran;
+  const { output, modelOutput, modelOutputError, files, knowledge } = write.result as ToolRecord;
   const rationale = `The tool ${call.name} did not run again, because ${write.agent} had made the same call`;
   return {
     output,

@@ -116,18 +116,18 @@ export interface ToolStepInput {
   readonly input: unknown;
   /** The input as the model sent it, if that differs. */
   readonly sent?: unknown;
-  readonly files?: Ran['files'];
+  readonly files?: ToolRecord['files'];
 }
 
 export type ToolStepOutput = RecordedOutput &
-  Pick<Ran, 'files'> &
+  Pick<ToolRecord, 'files'> &
   Pick<StreamMark, 'data'> & {
     /** The tool's changes to the knowledge of its caller. */
     readonly storedKnowledge?: Stored<readonly Change[]>;
   };
 
 /** Record of a tool call. */
-export interface Ran extends SourceField, RecordedOutput {
+export interface ToolRecord extends SourceField, RecordedOutput {
   /** Message for the model if a person refused the call. */
   readonly refusal?: string;
   /** Present if the call may run, and does so as a step. */
@@ -148,7 +148,7 @@ export interface Ran extends SourceField, RecordedOutput {
 }
 
 /** The value that a tool of the workspace returns. */
-export type WorkspaceResult = Required<Pick<Ran, 'output' | 'workspace'>>;
+export type WorkspaceResult = Required<Pick<ToolRecord, 'output' | 'workspace'>>;
 
 /** The workspace of a conversation, as its tool calls need it. */
 export interface ToolWorkspace {
@@ -166,7 +166,7 @@ export interface ToolWorkspace {
   /** Continues with the changes of the latest answer's delegates, when all have ended. */
   takeMerges(): void;
   /** Continues with the version in the record of a call. */
-  noteRecord(tool: string, record: Ran): void;
+  noteRecord(tool: string, record: ToolRecord): void;
 }
 
 export type AiTool = ToolSet[string];

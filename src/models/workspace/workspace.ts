@@ -19,7 +19,7 @@ import {
 } from '../../core/values/stored-folder';
 import { type Conflict, mergeVersions } from '../../storage/folder/merge';
 import { FolderVersion } from '../../storage/folder/version';
-import type { Ran, ToolWorkspace, WorkspaceResult } from '../tools/tool-types';
+import type { ToolRecord, ToolWorkspace, WorkspaceResult } from '../tools/tool-types';
 import { FILE_TOOLS, type VersionTool } from './file-tools';
 import { SHELL_TOOL, type WorkspaceSettings } from './options';
 import { checkJustBash, justBash } from './sandboxes/just-bash';
@@ -112,7 +112,7 @@ export class Workspace implements ToolWorkspace {
     this.shell.hasLostSandbox ||= hasCalls;
   }
 
-  noteRecord(tool: string, { workspace }: Ran): void {
+  noteRecord(tool: string, { workspace }: ToolRecord): void {
     if (workspace === undefined) return;
     this.version = workspace;
     // The flag is read only when a sandbox is opened.

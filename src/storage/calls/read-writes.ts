@@ -21,7 +21,10 @@ const READS_AT_ONCE = 8;
 export async function readWrites(journal: CallJournal, agent: string): Promise<Write[]> {
   await journal.open();
   const hasMemory = journal.begun.some(({ name }) => name === memoryRecordName(agent));
-  const lastTries = await listLastTries(journal, journal.begun.filter(isWrite));
+  const lastTries = await listLastTries(
+    journal,
+    journal.begun.filter((entry) => isWrite(entry) && !entry.use?.isRead),
+  );
   return mapConcurrently(lastTries, READS_AT_ONCE, async (entry): Promise<Write> => {
     const result = (await journal.recall(entry.call))?.result;
     const write = { entry, result, outcome: await readOutcome(journal, entry) };

@@ -246,6 +246,19 @@ describe('the calls of one answer', () => {
     },
   );
 
+  test.each([
+    ['distinct ids', ['a', 'b']],
+    ['one id', ['a', 'a']],
+  ])('keep a failed write open if only the skipped one is repeated, with %s', async (_ids, ids) => {
+    const toolCalls = ['lost', 'Oslo'].map((to, index) => ({
+      id: ids[index] as string,
+      name: 'mail',
+      input: { to },
+    }));
+    await play({ lead: [{ kind: 'answer', toolCalls }, 'mail:Oslo'] });
+    expect(model.recoveryChecks()).toEqual([expect.stringContaining('The reply was lost')]);
+  });
+
   test.each(['notify:lost', 'search:lost'])('continue after %s', async (first) => {
     await play({ lead: [`${first} move`] });
     expect(events).toEqual(['move begins', 'move ends']);

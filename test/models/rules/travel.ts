@@ -81,6 +81,7 @@ export function useMoves() {
   const requests = () => model.calls.map(({ request }) => request);
   return {
     requests,
+    recoveryChecks: () => model.recoveryChecks.map(({ request }) => JSON.stringify(request.messages)),
     /** The texts in the last request. */
     read: () =>
       requests()
@@ -90,6 +91,7 @@ export function useMoves() {
     /** Each model makes its moves, and then answers. `byTurn`: a repeated request gets the same move. */
     script(moves: Record<string, Move[]>, { byTurn = false } = {}) {
       model.calls.length = 0;
+      model.recoveryChecks.length = 0;
       model.becomes(({ system, turn }) => {
         const own = moves[system.split('\n')[0] ?? ''];
         const move = byTurn ? own?.[turn - 1] : own?.shift();
