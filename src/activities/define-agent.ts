@@ -18,11 +18,11 @@ import {
 import { resolveBreaker } from './breaker/policy';
 import { refuseUnknown } from './definition/policy-fields';
 import { type AgentThrottle, checkThrottle } from './throttle';
-import { type KnownOptions, unknownFields } from '../core/errors/ignored-options';
+import { type KnownOptions, unknownFields, refuseUnknownOptions } from '../core/errors/ignored-options';
 import type { TaskContext } from '../core/task/task-scope';
 import { invalid, without } from './definition/agent-fields';
 import { omitUndefined } from '../core/values/omit-undefined';
-import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
+import { warnOfIgnored } from '../util/warn-of-options';
 import type { WithBoard } from './board/board';
 
 /** Definition of an agent, for {@link defineAgent}. `Input` and `Output` are inferred from the schemas. */
@@ -316,5 +316,5 @@ function warnOfFields(given: AgentDefinition<unknown, unknown> & Partial<Agent>)
       'with `policy.local`, only pivots and steps that can be undone use a pool',
     );
   }
-  warnOfUnknown(owner, definitionOf(given), AGENT_FIELDS);
+  refuseUnknownOptions(owner, definitionOf(given), AGENT_FIELDS);
 }

@@ -78,7 +78,8 @@ import { type Budget, type ParentTask, readBudget, readParent } from '../core/bu
 import { isRecord } from '../core/values/json';
 import { findDates } from '../core/task/input-dates';
 import { withSettings } from '../core/task/workflow-settings';
-import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
+import { warnOfIgnored } from '../util/warn-of-options';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { type TaskScope, fairnessOf, readScope, scopeOf } from '../core/task/task-scope';
 import { startTaskWorkflow } from '../client/task/start-workflow';
@@ -179,7 +180,7 @@ export class CadreClient {
 
   /** Uses a Temporal client. The caller must close it. */
   constructor(client: Client, options: Omit<CadreClientOptions, keyof ConnectionFlags> = {}) {
-    warnOfUnknown('CadreClient', options, {
+    refuseUnknownOptions('CadreClient', options, {
       cadre: true,
       ids: true,
       artifacts: true,
@@ -249,7 +250,7 @@ export class CadreClient {
    */
   static async connect(options: CadreClientOptions = {}): Promise<CadreClient> {
     const { cadre, ids, artifacts, ignoresRecord } = options;
-    warnOfUnknown('CadreClient.connect', options, {
+    refuseUnknownOptions('CadreClient.connect', options, {
       address: true,
       namespace: true,
       profile: true,
@@ -377,7 +378,7 @@ export class CadreClient {
     upload: Upload,
     labels?: TaskLabels,
   ): Promise<TaskHandle<Result>> {
-    warnOfUnknown("a task's start", options, {
+    refuseUnknownOptions("a task's start", options, {
       id: true,
       upgrade: true,
       budget: true,
@@ -514,7 +515,7 @@ export class CadreClient {
    * ForkRefused, InputInvalid, PlanInvalid, TaskNotFound.
    */
   async fork(of: string | TaskLog, options: ForkOptions = {}): Promise<Forked> {
-    warnOfUnknown('client.fork', options, { at: true, overrides: true, budget: true });
+    refuseUnknownOptions('client.fork', options, { at: true, overrides: true, budget: true });
     const log = typeof of === 'string' ? this.task(of).log : of;
     const forked = await forkTask(this.temporal, this.cadre, log, options);
     // An error would make the caller fork again. A deletion also finds forks by their numbers.
@@ -692,7 +693,7 @@ export class CadreClient {
    * behind.
    */
   cost<By extends CostKey = CadreCost['by']>(options: CostOptions<By> = {}): Promise<CadreCost<By>> {
-    warnOfUnknown('client.cost', options, { by: true, since: true });
+    refuseUnknownOptions('client.cost', options, { by: true, since: true });
     return readCost(this.temporal, this.cadre, options) as Promise<CadreCost<By>>;
   }
 
@@ -744,7 +745,7 @@ export class CadreClient {
    * person, including your own workflows. Throws InputInvalid for an invalid selection.
    */
   list(options: ListOptions = {}): AsyncGenerator<TaskSummary> {
-    warnOfUnknown('client.list', options, { limit: true, needsAttention: true, ...SELECTION_FIELDS });
+    refuseUnknownOptions('client.list', options, { limit: true, needsAttention: true, ...SELECTION_FIELDS });
     if (isEmptySelection(options)) return listTasks(this.temporal, this.cadre, options);
     return listSelected(this, this.cadre, options);
   }

@@ -45,7 +45,7 @@ import { withQueueHolder } from '../features/queue/client/holders';
 import { turnOfTask } from '../core/thread/turn-of-task';
 import { lastState } from '../client/task/last-state';
 import { TaskFailedError, taskFailed } from '../client/task/task-failed-error';
-import { warnOfUnknown } from '../util/warn-of-options';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
 import { type SendOptions, type SentMessage, makeMessage, sendMessage } from '../client/task/send-message';
 import { type SaidMessage, type SayOptions, say } from '../client/task/say';
 import { pendingSteps } from '../client/task/pending-steps';
@@ -116,7 +116,12 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * its cancellation is requested, or `signal` aborts. Throws TaskNotFound, and InputInvalid for an invalid cursor.
    */
   async *parts(options: PartsOptions = {}): AsyncGenerator<TaskPart> {
-    warnOfUnknown('task.parts', options, { from: true, follow: true, signal: true, waitForTask: true });
+    refuseUnknownOptions('task.parts', options, {
+      from: true,
+      follow: true,
+      signal: true,
+      waitForTask: true,
+    });
     yield* readParts(this.outputSource(options.follow), options);
   }
 
@@ -221,7 +226,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * await (await task.files()).apply('./shop');
    */
   async files(options: { readonly step?: string } = {}): Promise<TaskFiles> {
-    warnOfUnknown('task.files', options, { step: true });
+    refuseUnknownOptions('task.files', options, { step: true });
     const { client: temporal, artifacts, id } = this;
     return readFiles(
       {
@@ -241,7 +246,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * the workers' store. Throws TaskNotFound.
    */
   async calls(step: string, options: CallsOptions = {}): Promise<StepCall[]> {
-    warnOfUnknown('task.calls', options, { messages: true });
+    refuseUnknownOptions('task.calls', options, { messages: true });
     return (await this.callReader())(step, { messages: options.messages === true });
   }
 
@@ -298,7 +303,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * or already has 1,000 messages. A repeated `id` is never refused. Also throws InputInvalid, TaskNotFound.
    */
   async send(name: string, data?: unknown, options: SendOptions = {}): Promise<SentMessage> {
-    warnOfUnknown('task.send', options, { id: true });
+    refuseUnknownOptions('task.send', options, { id: true });
     const upload = new Upload(this.artifacts);
     const message = await makeMessage(upload, name, data, options);
     await upload.commit({ namespace: this.client.options.namespace, id: this.id });
@@ -388,7 +393,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * Also throws InputInvalid, NoWorker, TaskNotFound.
    */
   async resume(options: { readonly budget?: Budget } = {}): Promise<TaskHandle<Result>> {
-    warnOfUnknown('task.resume', options, { budget: true });
+    refuseUnknownOptions('task.resume', options, { budget: true });
 
     return new TaskHandle(
       this.client,

@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
-import { warnOfUnknown } from '../util/warn-of-options';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
 import { aiSdk } from './ai-sdk';
 import { converse } from './conversation';
 import { type AcceptedModel, languageModel, modelName, refuseOutdatedModel } from './providers/model-object';
@@ -63,7 +63,7 @@ export async function generate<Value>(
   // The conversation has no tools, so it needs no knowledge.
   const { knowledge } = new Learning(NO_KNOWLEDGE);
   const context = { call: refuseCall, ...NO_MODELS, ...scopeFields({}), ...given, knowledge };
-  warnOfUnknown('generate', generation, {
+  refuseUnknownOptions('generate', generation, {
     model: true,
     system: true,
     prompt: true,

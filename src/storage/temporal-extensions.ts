@@ -33,7 +33,7 @@ export interface TemporalExtensions {
   encryptionKeys?: EncryptionKeys;
 }
 
-/** Field names for `warnOfUnknown`. */
+/** Field names for `refuseUnknownOptions`. */
 export const EXTENSION_FIELDS = {
   dataConverter: true,
   interceptors: true,

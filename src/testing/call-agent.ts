@@ -18,7 +18,8 @@ import type { EffectLedger } from '../storage/ledger/effect-ledger';
 import type { Stored } from '../core/values/stored';
 import type { ModelUsage } from '../core/budget/usage';
 import { Replica } from '../knowledge/replica';
-import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
+import { warnOfIgnored } from '../util/warn-of-options';
 import { MemoryLedger } from '../storage/ledger/memory-ledger';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { type TaskScope, readScope } from '../core/task/task-scope';
@@ -106,7 +107,7 @@ export async function callAgent<Input, Output>(
   input: Input,
   options: CallOptions = {},
 ): Promise<CallResult<Output>> {
-  warnOfUnknown('callAgent', options, CALL_OPTIONS);
+  refuseUnknownOptions('callAgent', options, CALL_OPTIONS);
   const checkpoints: unknown[] = [];
   const watched: AnyAgent = {
     ...(resolveAgents([agent])[0] ?? agent),
@@ -167,7 +168,7 @@ export async function compensateAgent<Input, Output>(
   if (agent.compensate === undefined) {
     throw new CadreError('ConfigInvalid', `Expected agent "${agent.name}" to have \`compensate\``);
   }
-  warnOfUnknown('compensateAgent', options, CALL_OPTIONS);
+  refuseUnknownOptions('compensateAgent', options, CALL_OPTIONS);
   warnOfIgnored('compensateAgent', options, ['answers', 'inputFrom'], 'it applies only to `act`');
   // Reject an invalid input. A worker accepts one that was recorded, but in a test it is a mistake.
   await checkInput(agent, input);

@@ -7,7 +7,7 @@ import type { TaskEvent } from '../core/event-log/event';
 import type { InputOfTask, TypedTask } from '../core/team/typed-task';
 import type { Replica } from '../knowledge/replica';
 import { load } from '../storage/stored-values';
-import { warnOfUnknown } from '../util/warn-of-options';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
 import { type CallOptions, storesOf } from './call-agent';
 import { executeRun } from './local-task/execute-run';
 import { LocalTask, type LocalTaskOptions, type ResultOrAny } from './local-task/local-task';
@@ -45,7 +45,7 @@ export async function callTask<Task extends TypedTask>(
   given: InputOfTask<Task>,
   options: CallTaskOptions = {},
 ): Promise<ResultOrAny<Task>> {
-  warnOfUnknown('callTask', options, {
+  refuseUnknownOptions('callTask', options, {
     config: true,
     full: true,
     budget: true,

@@ -1,8 +1,6 @@
 /** Process warnings about options without effect. They are in this folder because all Node code may import it. */
 import { ignoredOptions } from '../core/errors/ignored-options';
 
-export { refuseUnknownOptions as warnOfUnknown } from '../core/errors/ignored-options';
-
 const warned = new Set<string>();
 
 /** Warns of each of `fields` that is set in `given`. */

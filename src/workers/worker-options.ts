@@ -20,7 +20,8 @@ import type { StoreGate } from './outages/store-gate';
 import type { QueueStatus } from '../activities/election/roster';
 import type { TermChange } from './election/candidate';
 import { electionPrice } from '../client/connection/cloud';
-import { warnOfIgnored, warnOfUnknown } from '../util/warn-of-options';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
+import { warnOfIgnored } from '../util/warn-of-options';
 import type { TenantBudget } from '../activities/budget/tenant-budget';
 import type { Hooks } from '../activities/hooks/hooks';
 import { needsElection } from '../activities/team/needs-election';
@@ -206,7 +207,7 @@ export function warnOfOptions(
   options: CadreWorkerOptions,
   { roles, leadership }: Required<Pick<CadreWorkerOptions, 'roles' | 'leadership'>>,
 ): void {
-  warnOfUnknown('CadreWorker.create', options, {
+  refuseUnknownOptions('CadreWorker.create', options, {
     connection: true,
     namespace: true,
     client: true,

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { CadreError } from '../../core/errors/failures';
 import { DEFAULT_FILE_TYPES, FILE_MAXIMUM_BYTES, type StoredFile } from '../../core/values/stored-file';
 import { shownJson } from '../../core/values/json';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 
 export interface FileOptions {
   /** Accepted media types, without wildcards. Default: PNG, JPEG, GIF, WebP and PDF. */
@@ -19,7 +19,7 @@ const NOT_A_FILE = 'Expected a file: pass a File or Blob to the client, or a pat
  * const reader = modelAgent({ name: 'reader', description, instructions, input: z.object({ scan: file() }) });
  */
 export function file(options: FileOptions = {}): z.ZodType<StoredFile, StoredFile | Blob> {
-  warnOfUnknown('file', options, { accept: true });
+  refuseUnknownOptions('file', options, { accept: true });
   const { accept = DEFAULT_FILE_TYPES } = options;
   if (!Array.isArray(accept) || accept.length === 0 || !accept.every(isMediaType)) {
     const message = `Expected \`accept\` of file() to be a list of media types such as ["image/png"], got ${shownJson(accept)}`;

@@ -5,7 +5,7 @@ import type { Approval } from '../../core/task/approval';
 import type { AgentStep, CompensatingAgent, Plan, Step } from '../../core/task/plan';
 import type { Vote, VoteOutcome } from '../../core/task/vote';
 import { type OutputReference, type WithReferences, outputOf, writeReferences } from './output';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 
 /** The parts of an agent that give a step its types. */
 export interface AgentLike {
@@ -132,7 +132,7 @@ function agentOptions(
 }
 
 function undoing(id: string, compensate: Undoing): CompensatingAgent {
-  warnOfUnknown('`compensate` in a plan', compensate, { agent: true, input: true });
+  refuseUnknownOptions('`compensate` in a plan', compensate, { agent: true, input: true });
   const { agent, input } = compensate;
   return {
     agent: agent.name,

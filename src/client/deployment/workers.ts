@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { CadreError, inputInvalid } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { reportLostServer } from '../connection/lost-server';
 import { type DeployedWorkers, deployWorkers } from './deploy-workers';
 import { type OldVersions, readOldVersions } from './old-versions';
@@ -41,7 +41,7 @@ export class Workers {
   async deploy(options: DeployWorkersOptions): Promise<DeployedWorkers> {
     const deployment = readName(options, 'deploy', 'deployment');
     const buildId = readName(options, 'deploy', 'buildId');
-    warnOfUnknown('workers.deploy', options, {
+    refuseUnknownOptions('workers.deploy', options, {
       deployment: true,
       buildId: true,
       timeout: true,
@@ -63,7 +63,7 @@ export class Workers {
   /** Returns which versions can stop. Changes nothing. Throws InputInvalid, also if the deployment has no current version. */
   async check(options: Pick<DeployWorkersOptions, 'deployment'>): Promise<WorkerVersions> {
     const deployment = readName(options, 'check', 'deployment');
-    warnOfUnknown('workers.check', options, { deployment: true });
+    refuseUnknownOptions('workers.check', options, { deployment: true });
     const { client, cadre } = this;
     return client.withDeadline(Date.now() + SERVER_TIME_LIMIT, async () => {
       const { current: buildId } = await readRouting(client, deployment);

@@ -13,7 +13,7 @@ import { linkToOwner, ownerOfRoot } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/records/record-list';
 import { StepInbox, nameSaidIdRecord } from '../../storage/step-inbox';
 import { SaidTexts } from '../../storage/thread/said-texts';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { isNotFound } from '../connection/grpc-status';
 import { type TaskDescription, describeTask } from './task-description';
 import type { TaskSource, TaskTarget } from './task-source';
@@ -56,7 +56,7 @@ export async function say(
   text: string,
   options: SayOptions,
 ): Promise<SaidMessage> {
-  warnOfUnknown('task.say', options, { id: true, step: true });
+  refuseUnknownOptions('task.say', options, { id: true, step: true });
   const { id = randomUUID() } = options;
   checkArguments(text, id, options.step);
   const { artifacts } = source;

@@ -4,7 +4,7 @@ import { inputInvalid } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { ensureStoreId } from '../../storage/store-id';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { keyringOf } from '../extensions/extend-client';
 import { CachedRecord } from './cached-record';
 import { compareGeneration, compareKey, compareStore } from './refusals';
@@ -39,7 +39,7 @@ export async function adopt(
   artifacts: ArtifactStore,
   options: AdoptOptions,
 ): Promise<Adoption> {
-  warnOfUnknown('client.adopt', options, { confirm: true });
+  refuseUnknownOptions('client.adopt', options, { confirm: true });
   const { confirm = [] } = options;
   if (!Array.isArray(confirm) || !confirm.every((field: AdoptedField) => ADOPTED_FIELDS.includes(field)))
     throw inputInvalid('`confirm`', 'a list of "store", "encryption" and "generation"', confirm);

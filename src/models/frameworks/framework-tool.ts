@@ -2,7 +2,7 @@ import { TemporalFailure } from '@temporalio/common';
 import type { RecordedToolOptions } from '../../activities/model-access';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { shownJson } from '../../core/values/json';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { callTool } from '../tools/call-tool';
 import { isInsideTool } from '../tools/tool-questions';
 import type { ToolRun } from '../tools/tool-run';
@@ -25,7 +25,7 @@ export function frameworkTool<Input, Output>(
   if (typeof run !== 'function') throw invalid('run', 'a function', typeof run);
   if (typeof options !== 'object' || options === null)
     throw invalid('options', 'an object', shownJson(options));
-  warnOfUnknown('context.tool', options, { approval: true });
+  refuseUnknownOptions('context.tool', options, { approval: true });
   const { approval = false } = options;
   if (typeof approval !== 'boolean' && typeof approval !== 'function')
     throw invalid('approval', 'true, false or a function of the input', shownJson(approval));

@@ -7,7 +7,7 @@ import { durationMs } from '../../activities/definition/policy-fields';
 import { fieldError } from '../../core/errors/failures';
 import { isRecord, shownJson } from '../../core/values/json';
 import { decodeLabelled } from '../../util/files/text-file';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import type { ModelTool } from './model-tools';
 import {
   type Admission,
@@ -87,7 +87,7 @@ const FIELDS = [
  * Throws CadreError ConfigInvalid for invalid options.
  */
 export function fetchTool(options: FetchToolOptions = {}): ModelTool<FetchInput> {
-  warnOfUnknown('fetchTool', options, {
+  refuseUnknownOptions('fetchTool', options, {
     allow: true,
     allowPrivate: true,
     maxBytes: true,

@@ -10,7 +10,8 @@ import { basename, dirname, join, normalize, posix, relative, sep } from 'node:p
 import type * as zod from 'zod';
 import { byCodeUnit } from '../../core/values/by-code-unit';
 import { codeOf } from '../../core/errors/error-code';
-import { warnOfUnknown, warnOnce } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
+import { warnOnce } from '../../util/warn-of-options';
 import { fieldError } from '../../core/errors/failures';
 import { shownJson, utf8Bytes } from '../../core/values/json';
 import { decodeText } from '../../util/files/text-file';
@@ -92,7 +93,7 @@ const ENTRIES_MAXIMUM = 1000;
 export function fileTools(options: FileToolOptions & { readonly write: true }): WritingFileTools;
 export function fileTools(options: FileToolOptions): FileTools;
 export function fileTools(options: FileToolOptions): FileTools {
-  warnOfUnknown('fileTools', options, { root: true, include: true, write: true, maxBytes: true });
+  refuseUnknownOptions('fileTools', options, { root: true, include: true, write: true, maxBytes: true });
   const { root, write = false, maxBytes = 64 * KIBIBYTE } = options;
   check(typeof root === 'string' && root.trim() !== '', 'root', 'the path of a folder', root);
   check(typeof write === 'boolean', 'write', 'true or false', write);

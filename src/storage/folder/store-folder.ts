@@ -10,7 +10,8 @@ import {
   LOCAL_PATH,
   isStoredFolder,
 } from '../../core/values/stored-folder';
-import { warnOfUnknown, warnOnce } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
+import { warnOnce } from '../../util/warn-of-options';
 import type { ArtifactStore } from '../artifact-store';
 import { listDisk, readDisk } from './disk';
 import { type FileChange, isInGit } from './entries';
@@ -38,7 +39,7 @@ export function localFolder(
   path: string,
   options: { readonly include?: readonly string[] } = {},
 ): LocalFolder {
-  warnOfUnknown('localFolder', options, { include: true });
+  refuseUnknownOptions('localFolder', options, { include: true });
   const include = readInclude('InputInvalid', 'localFolder', options.include);
   return {
     type: 'localFolder',
@@ -57,7 +58,7 @@ export async function storeFolder(
   path: string,
   options: { readonly base?: StoredFolder; readonly include?: readonly string[] } = {},
 ): Promise<StoredFolder> {
-  warnOfUnknown('storeFolder', options, { base: true, include: true });
+  refuseUnknownOptions('storeFolder', options, { base: true, include: true });
   const include = readInclude('InputInvalid', 'storeFolder', options.include);
   const root = await findFolder(path);
   const base = options.base && (await FolderVersion.open(artifacts, checkFolder('`base`', options.base)));

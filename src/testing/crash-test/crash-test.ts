@@ -2,7 +2,7 @@ import { resultOutput } from '../../core/engine/ending';
 import { CadreError, inputInvalid } from '../../core/errors/failures';
 import type { InputOfTask, TypedTask } from '../../core/team/typed-task';
 import { load } from '../../storage/stored-values';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { MemoryArtifacts } from '../memory-artifacts';
 import { LocalTask, type LocalTaskOptions, type ResultOrAny } from '../local-task/local-task';
 import { outcomeError } from '../local-task/outcome-error';
@@ -220,7 +220,7 @@ class CrashTest<Result> {
 
 function checkOptions<Result>(options: CrashTestOptions<Result> | undefined): void {
   if (typeof options?.check !== 'function') throw inputInvalid('`check`', 'a function', options?.check);
-  warnOfUnknown('crashTest', options, {
+  refuseUnknownOptions('crashTest', options, {
     reset: true,
     check: true,
     only: true,

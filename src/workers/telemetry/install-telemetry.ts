@@ -1,6 +1,6 @@
 import type { LogLevel } from '@temporalio/worker';
 import { MODEL_DURATION, STEP_DURATION } from '../../activities/telemetry/metrics';
-import { warnOfUnknown } from '../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { installRuntime } from '../runtime';
 import { pickPort } from '../local-server/ports';
 
@@ -17,7 +17,7 @@ const BUCKETS = [0.01, 0.1, 0.5, 1, 2.5, 5, 10, 30, 60, 180, 600];
  * Call it once, before the first `NativeConnection`. The runtime handles no signals: call `worker.shutdown()`.
  */
 export async function installTelemetry(options: TelemetryOptions = {}): Promise<void> {
-  warnOfUnknown('installTelemetry', options, { logLevel: true });
+  refuseUnknownOptions('installTelemetry', options, { logLevel: true });
   installRuntime(options.logLevel ?? 'WARN', 'forward', {
     prometheus: {
       bindAddress: `127.0.0.1:${await pickPort([])}`,

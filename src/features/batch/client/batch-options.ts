@@ -2,7 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { type Budget, readBudget } from '../../../core/budget/budget';
 import { inputInvalid } from '../../../core/errors/failures';
 import { validName, validTaskId } from '../../../core/naming/names';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { type TaskScope, readScope } from '../../../core/task/task-scope';
 import { AT_ONCE_MAXIMUM } from '../../../core/task/rows';
 
@@ -46,7 +46,7 @@ const OPTIONS = {
 
 /** Returns the options with a parsed budget. Throws InputInvalid and NameInvalid. */
 export function checkedOptions(options: BatchOptions): BatchOptions {
-  warnOfUnknown('client.batch', options, OPTIONS);
+  refuseUnknownOptions('client.batch', options, OPTIONS);
   const { task, id, atOnce = 1, limit = 1, budget } = options;
   if (id !== undefined) validTaskId(id);
   validName('task', task);

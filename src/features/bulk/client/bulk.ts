@@ -8,7 +8,8 @@ import { orUnreadable } from '../../../client/listing/unreadable-task';
 import { CadreError, isCadreError } from '../../../core/errors/failures';
 import type { FixedSelection, TaskSelection } from '../../../core/task/selection';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { warnOfUnknown, warnOnce } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
+import { warnOnce } from '../../../util/warn-of-options';
 import { makeToken, requireSelection, validToken } from '../../undo/client/selection/preview-records';
 import { type TaskList, TaskListRecords } from '../../undo/client/selection/task-list-records';
 import { SELECTED_MAXIMUM } from '../../undo/core/selection-undo';
@@ -95,7 +96,7 @@ export async function runBulk<Name extends AnyAction>(
   given: TaskSelection,
   options: Partial<BulkOptions> = {},
 ): Promise<BulkReport<Name>> {
-  warnOfUnknown(`client.${name}`, options, { token: true, signal: true });
+  refuseUnknownOptions(`client.${name}`, options, { token: true, signal: true });
   return applyList(client, await readList(client, name, given, options.token), options.signal);
 }
 

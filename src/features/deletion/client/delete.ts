@@ -2,7 +2,7 @@ import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { readScope } from '../../../core/task/task-scope';
 import { threadKey, threadWorkflowId } from '../../../core/thread/turn';
 import { Transcript } from '../../../storage/thread/thread-store';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { judgeBatches } from '../../evaluation/client/judge-batches';
 import { checkAccess } from '../../thread/client/thread-access';
@@ -21,7 +21,7 @@ const ID_MAXIMUM_LENGTH = 1000;
 
 /** Deletes a thread, or an ended task or batch. Throws DeletionRefused, DeletionUnfinished, InputInvalid, TaskNotFound. */
 export async function deleteById(client: BatchClient, id: string, options: DeleteOptions): Promise<Deletion> {
-  warnOfUnknown('client.delete', options, {
+  refuseUnknownOptions('client.delete', options, {
     kind: true,
     owner: true,
     tenant: true,

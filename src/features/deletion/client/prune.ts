@@ -10,7 +10,7 @@ import { pruneUndoneWrites } from '../../../storage/knowledge/undone-writes';
 import type { ListedRecord } from '../../../storage/artifact-store';
 import { INDEX_PREFIX } from '../../../storage/task-index';
 import { THREADS_FOLDER, Transcript, TurnRecords } from '../../../storage/thread/thread-store';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import type { BatchClient } from '../../batch/client/batch-index';
 import { orLostServer } from '../../../client/connection/lost-server';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -44,7 +44,7 @@ const THREAD_FLAGS = '--keep-threads and --delete-threads (`keepThreads` and `de
 type ThreadChoice = 'keep' | 'delete' | 'undecided';
 
 export async function prune(given: BatchClient, options: PruneOptions): Promise<PruneReport> {
-  warnOfUnknown('client.prune', options, {
+  refuseUnknownOptions('client.prune', options, {
     olderThan: true,
     remove: true,
     expired: true,

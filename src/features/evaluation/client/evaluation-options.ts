@@ -3,7 +3,7 @@ import { inputInvalid } from '../../../core/errors/failures';
 import { isRecord } from '../../../core/values/json';
 import { validName, validTaskId } from '../../../core/naming/names';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { type BatchOptions, checkedOptions } from '../../batch/client/batch-options';
 
 /** The result of a scorer or a judge. Numbers are from 0 to 1, and true is 1. */
@@ -53,7 +53,7 @@ const OPTIONS = {
 
 /** Returns the options of the batch. Throws InputInvalid and NameInvalid. */
 export function batchOptionsOf(options: EvaluationOptions): BatchOptions {
-  warnOfUnknown('client.evaluate', options, OPTIONS);
+  refuseUnknownOptions('client.evaluate', options, OPTIONS);
   const { scorer = 'exact', min = 0, compare, expected, task, rows } = options;
   if (typeof min !== 'number' || !(min >= 0 && min <= 1))
     throw inputInvalid('`min`', 'a number from 0 to 1', min);

@@ -26,7 +26,8 @@ import { installRuntime } from '../../../workers/runtime';
 import { shieldListeners } from '../../../workers/stray-rejections';
 import { WorkflowThreads } from '../../../workers/bundle/workflow-worker-threads';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { warnOfIgnored, warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
+import { warnOfIgnored } from '../../../util/warn-of-options';
 import { flushTraces } from '../../../workers/telemetry/tracing';
 import { FLUSH_TIME_LIMIT } from '../../../workers/telemetry/worker-telemetry';
 import { researchTeam } from '../../research/worker/research-team';
@@ -86,7 +87,7 @@ export function lambdaWorker(
   options: LambdaWorkerOptions = {},
 ): LambdaHandler {
   const loaded = resolveConfig(config, process.env['LAMBDA_TASK_ROOT'] ?? process.cwd());
-  warnOfUnknown('lambdaWorker', options, {
+  refuseUnknownOptions('lambdaWorker', options, {
     idle: true,
     grace: true,
     roles: true,

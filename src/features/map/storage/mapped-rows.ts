@@ -7,7 +7,7 @@ import type { ArtifactReference, Stored } from '../../../core/values/stored';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { load } from '../../../storage/stored-values';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 
 interface Part {
   readonly rows: ArtifactReference;
@@ -54,7 +54,7 @@ export async function* readRows<Output>(
   rows: MappedRows<Output>,
   options: ReadRowsOptions = {},
 ): AsyncGenerator<MappedRow<Output>[]> {
-  warnOfUnknown('readRows', options, { from: true, pageSize: true });
+  refuseUnknownOptions('readRows', options, { from: true, pageSize: true });
   const { from = 1, pageSize = 100 } = options;
   if (!mappedRows().safeParse(rows).success)
     throw inputInvalid('the rows', '`rows` from the result of `map`', rows);

@@ -13,7 +13,7 @@ import { type ThreadActivity, readActivity } from '../../../storage/thread/threa
 import { JsonRecord, Transcript } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { mapConcurrently } from '../../../util/map-concurrently';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { openTenants } from './thread-access';
 import { type ThreadClient, checkLimit, validId } from './thread-client';
 import { findUnclaimedTurn } from '../../../storage/earlier-threads/unclaimed-turn';
@@ -62,7 +62,7 @@ export async function listThreads(
 ): Promise<ListedThread[]> {
   const { artifacts } = client;
   const owner = validId('`owner`', options?.owner);
-  warnOfUnknown('client.threads', options, {
+  refuseUnknownOptions('client.threads', options, {
     owner: true,
     tenant: true,
     allTenants: true,

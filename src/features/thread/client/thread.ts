@@ -12,7 +12,7 @@ import { isTurn } from '../../../core/thread/turn-of-task';
 import { storeFiles } from '../../../storage/store-file';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { readAhead } from '../../../util/read-ahead';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { reportLostServer } from '../../../client/connection/lost-server';
 import { warnOfOtherTeams } from '../../../client/other-teams';
 import type { TaskHandle } from '../../../assembly/task-handle';
@@ -133,7 +133,7 @@ export class Thread<Answer = string> {
     readonly id: string,
     options: ThreadOptions,
   ) {
-    warnOfUnknown('client.thread', options, {
+    refuseUnknownOptions('client.thread', options, {
       agent: true,
       budget: true,
       owner: true,
@@ -162,7 +162,7 @@ export class Thread<Answer = string> {
    * also if the agent's model cannot read a file. If the turn must wait, its `result` has that error instead.
    */
   async send(text: string, options: ThreadSendOptions = {}): Promise<TaskHandle<Answer>> {
-    warnOfUnknown('thread.send', options, { id: true, files: true, replaces: true, undo: true });
+    refuseUnknownOptions('thread.send', options, { id: true, files: true, replaces: true, undo: true });
     const { id, files, replaces, undo } = options;
     return this.submit({ text, request: 'send', ...omitUndefined({ id, files, replaces, undo }) });
   }
@@ -185,7 +185,7 @@ export class Thread<Answer = string> {
     messages: readonly Message[],
     options: { readonly trusted?: boolean; readonly asNew?: boolean } = {},
   ): Promise<{ readonly added: number }> {
-    warnOfUnknown('thread.append', options, { trusted: true, asNew: true });
+    refuseUnknownOptions('thread.append', options, { trusted: true, asNew: true });
     const { trusted = false, asNew = false } = options;
     if (typeof trusted !== 'boolean') throw inputInvalid('`trusted`', 'true or false', trusted);
     if (typeof asNew !== 'boolean') throw inputInvalid('`asNew`', 'true or false', asNew);
@@ -343,7 +343,7 @@ export class Thread<Answer = string> {
    * messages. With `ui`, messages also have their reasoning, sources, data parts and metadata. Needs no worker.
    */
   async messages(options: { readonly limit?: number; readonly ui?: boolean } = {}): Promise<ThreadMessage[]> {
-    warnOfUnknown('thread.messages', options, { limit: true, ui: true });
+    refuseUnknownOptions('thread.messages', options, { limit: true, ui: true });
     const { limit = Infinity } = options;
     checkLimit(limit);
     const queued = await this.openQueue();

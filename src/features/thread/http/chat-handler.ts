@@ -11,7 +11,7 @@ import { orLostServer } from '../../../client/connection/lost-server';
 import { warnOfOtherTeams } from '../../../client/other-teams';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { readAhead } from '../../../util/read-ahead';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { type JobReader, answerJob } from './job-routes';
 import { toAnswerIds, toTurnIds } from './answer-ids';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
@@ -270,7 +270,7 @@ export function createChatHandler(
   }
 
   const messages: ChatHandler['messages'] = async ({ thread, owner, tenant }, given = {}) => {
-    warnOfUnknown('chat.messages', given, { limit: true, before: true, chatId: true });
+    refuseUnknownOptions('chat.messages', given, { limit: true, before: true, chatId: true });
     const link = files && linkFiles(files, given.chatId);
     const opened = await threadOf(thread, omitUndefined({ owner, tenant }));
     await opened.checkAccess();
@@ -314,7 +314,7 @@ function checkOptions(options: ChatHandlerOptions<ChatAuthorize> | undefined): v
     if (limit !== undefined && !(Number.isInteger(limit) && limit > 0)) refuse(name, 'a whole number from 1');
   }
   if (options.files !== undefined) checkFilesOption(options.files);
-  warnOfUnknown('chatHandler', options, {
+  refuseUnknownOptions('chatHandler', options, {
     authorize: true,
     client: true,
     files: true,

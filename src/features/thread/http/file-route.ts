@@ -5,7 +5,7 @@
  */
 import { fieldError, inputInvalid } from '../../../core/errors/failures';
 import { isRecord } from '../../../core/values/json';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import type { Thread } from '../client/thread';
 import { Refusal } from './refusal';
 
@@ -38,7 +38,7 @@ export function checkFilesOption(files: ChatFiles): void {
       "a list of origins without paths or wildcards, such as ['https://blobs.example.com']",
       origins,
     );
-  warnOfUnknown('`files` of chatHandler', files, { route: true, origins: true });
+  refuseUnknownOptions('`files` of chatHandler', files, { route: true, origins: true });
 }
 
 function isOrigin(value: string): boolean {

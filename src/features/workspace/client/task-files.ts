@@ -5,7 +5,7 @@ import type { StoredFolder } from '../../../core/values/stored-folder';
 import type { FolderStore } from '../../../storage/folder/packs';
 import { FolderVersion } from '../../../storage/folder/version';
 import { unlessMissing } from '../../../storage/copies/find-copy';
-import { warnOfUnknown } from '../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { quotePath } from '../core/quote-path';
 import { listMarkedFiles } from '../storage/conflict-markers';
 import { applyChanges } from '../storage/apply-changes';
@@ -62,7 +62,7 @@ export async function openTaskFiles(
       return patch;
     },
     async apply(path, options = {}) {
-      warnOfUnknown('files.apply', options, { onWarning: true });
+      refuseUnknownOptions('files.apply', options, { onWarning: true });
       const { onWarning = (message) => process.emitWarning(message, { code: 'CADRE_CONFLICT_MARKERS' }) } =
         options;
       await applyChanges(openEarlier(base, (await prepareApply?.()) ?? []), version, path);

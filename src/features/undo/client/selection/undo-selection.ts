@@ -6,7 +6,7 @@ import { backoff } from '../../../../core/time/backoff';
 import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/naming/names';
 import type { TaskSelection } from '../../../../core/task/selection';
-import { warnOfUnknown } from '../../../../util/warn-of-options';
+import { refuseUnknownOptions } from '../../../../core/errors/ignored-options';
 import {
   type SelectionUndoPreview,
   type SelectionUndoReport,
@@ -52,7 +52,7 @@ export async function undoSelection(
       'InputInvalid',
       '`only` is not an option of `undo`. Pass it to `previewUndo`, and confirm the token of that preview',
     );
-  warnOfUnknown('client.undo', options, { token: true, atOnce: true });
+  refuseUnknownOptions('client.undo', options, { token: true, atOnce: true });
   const { atOnce } = options;
   if (atOnce !== undefined && !(Number.isInteger(atOnce) && atOnce >= 1 && atOnce <= UNDOS_AT_ONCE.maximum))
     throw inputInvalid('`atOnce`', `a whole number from 1 to ${UNDOS_AT_ONCE.maximum}`, atOnce);
