@@ -35,8 +35,8 @@ const WRITES: Record<string, (context: AgentContext, run: () => Promise<unknown>
   'calls.run': ({ calls }, run) => calls.run({ kind: 'tool', name: 'pay', request: null, run }),
   once: ({ once }, run) => once('pay', run),
 };
-const failInTool = (error: Error) => (context: AgentContext) =>
-  context.tool('stock', () => Promise.reject(error))(null);
+const failInTool = (thrown: Error) => (context: AgentContext) =>
+  context.tool('stock', () => Promise.reject(thrown))(null);
 /** The ways in which an agent ends next to a running call, with the outcome of its attempt. */
 const ENDINGS: Record<string, readonly [Work, string]> = {
   'an error of a tool': [failInTool(new Error('Sold out')), 'Error'],

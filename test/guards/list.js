@@ -2026,7 +2026,10 @@ const PATTERNS = [
     file: 'src/features/batch/client/rows/table.ts',
     text: 'count > 1',
     replacement: 'count < 0',
-    test: { file: 'test/features/batch/client/batch-rows.test.ts', title: '%s with %j is refused with the place' },
+    test: {
+      file: 'test/features/batch/client/batch-rows.test.ts',
+      title: '%s with %j is refused with the place',
+    },
   },
   {
     title: 'refusal: prune deletes no thread unasked',

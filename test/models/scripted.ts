@@ -28,7 +28,7 @@ export async function startModel({ strict = true } = {}): Promise<ScriptedModel>
 export type TestModel = Pick<ScriptedModel, 'calls' | 'becomes'>;
 
 /** Starts a model for all tests of a file. Call it outside of tests. */
-export function modelOfFile(): TestModel {
+export function modelOfFile(): TestModel & Pick<ScriptedModel, 'recoveryChecks'> {
   let model: ScriptedModel;
   beforeAll(async () => {
     model = await startModel();
@@ -37,6 +37,9 @@ export function modelOfFile(): TestModel {
   return {
     get calls() {
       return model.calls;
+    },
+    get recoveryChecks() {
+      return model.recoveryChecks;
     },
     becomes: (script) => model.becomes(script),
   };

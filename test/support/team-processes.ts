@@ -179,7 +179,7 @@ export class TeamProcesses {
 }
 
 /** Returns the whole log of the task so far. */
-export async function logOf(task: TaskHandle): Promise<LoggedTaskEvent[]> {
+export async function logOf(task: TaskHandle<unknown>): Promise<LoggedTaskEvent[]> {
   const events: LoggedTaskEvent[] = [];
   for await (const event of task.events()) events.push(event);
   return events;

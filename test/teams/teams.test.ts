@@ -42,21 +42,21 @@ beforeAll(async () => {
 });
 afterAll(() => stage.close());
 
-async function expectRulesKept(teams: readonly Team[]): Promise<void> {
+async function reportViolations(teams: readonly Team[]) {
   const ended = await mapConcurrently(teams, TEAMS_AT_ONCE, (team) => stage.play(team));
   outcomes.push(...ended);
   const violations = (await Promise.all(ended.map(findViolations))).flat();
   const deadline = Date.now() + Number(CADRE_TEST_SHRINK);
   const reports: string[] = [];
   for (const violation of violations) reports.push(formatViolation(await shrink(stage, violation, deadline)));
-  expect(reports.join('\n\n')).toBe('');
+  return reports.join('\n\n');
 }
 
 test.each(batches.map((teams) => [teams[0]?.seed, teams.at(-1)?.seed, teams] as const))(
   'the teams of the seeds %i to %i keep the rules',
   async (_first, _last, teams) => {
     const copied = CADRE_TEST_TEAM ? [] : teams.filter(({ seed }) => seed % FAULTLESS_EVERY === 0);
-    await expectRulesKept([...teams, ...copied.map(removeFaults)]);
+    expect(await reportViolations([...teams, ...copied.map(removeFaults)])).toBe('');
   },
   TIME_LIMIT,
 );
@@ -67,7 +67,9 @@ test.each(batches.map((teams) => [teams[0]?.seed, teams.at(-1)?.seed, teams] as 
   ),
 )(
   'the teams with failing and repeated writes of the seeds %i to %i keep the rules',
-  (_first, _last, seeds) => expectRulesKept(seeds.map(drawWorkTeam)),
+  async (_first, _last, seeds) => {
+    expect(await reportViolations(seeds.map(drawWorkTeam))).toBe('');
+  },
   TIME_LIMIT,
 );
 

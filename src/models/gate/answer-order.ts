@@ -185,7 +185,7 @@ export function withOrder(name: string, tool: AiTool, readOrder: () => AnswerOrd
       return readOrder()?.track(options.toolCallId, name, input, run) ?? run();
     },
   };
-  return { ...tool, ...ordered } as AiTool;
+  return { ...tool, ...ordered };
 }
 
 function skip(call: OrderedCall): void {

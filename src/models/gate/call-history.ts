@@ -10,8 +10,9 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall, LoopState } from '../../storage/transcript/entries';
 import { withoutMarks } from '../../util/untrusted';
 import { parseShown } from '../loop/open-step';
-import type { ToolRun } from '../tools/tool-run';
-import type { RecordedOutput } from '../tools/tool-types';
+import type { AttemptState } from '../../activities/attempt/attempt-state';
+import type { CallLog } from '../loop/call-log';
+import type { RecordedOutput, ToolWorkspace } from '../tools/tool-types';
 import type { EarlierCall, History } from './types';
 import { hashInput } from './writes';
 
@@ -22,6 +23,14 @@ export interface HistorySource {
   readonly parallelWrites?: boolean | undefined;
   /** Returns undefined for an undeclared tool. */
   readonly describe: (name: string) => Pick<EarlierCall, 'isWrite' | 'isTolerated'> | undefined;
+}
+
+/** The fields of `ToolRun` that have earlier calls. */
+interface CallState {
+  readonly attempt: AttemptState;
+  readonly agent: string;
+  readonly log: CallLog;
+  readonly workspace: ToolWorkspace | undefined;
 }
 
 /** A call, with the name under which a replaced turn lists an equal one. */
@@ -36,7 +45,7 @@ export class CallHistory {
   private readonly results = new Map<string, RecordedOutput>();
 
   constructor(
-    private readonly tools: ToolRun,
+    private readonly tools: CallState,
     private readonly source: HistorySource,
   ) {}
 
@@ -100,9 +109,7 @@ export class CallHistory {
     const ofReplacedTurn = this.source.replacedWrites.findLast(
       (write) => write.identity === identity,
     )?.result;
-    return (
-      this.results.get(`${name} ${hash}`) ?? this.findShown(name, hash) ?? (ofReplacedTurn as RecordedOutput)
-    );
+    return this.results.get(`${name} ${hash}`) ?? this.findShown(name, hash) ?? ofReplacedTurn;
   }
 
   private listEnded(): EarlierCall[] {

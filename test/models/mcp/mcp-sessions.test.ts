@@ -98,7 +98,14 @@ beforeAll(async () => {
   const ledger = new FileLedger(join(folder.path, 'ledger.db'));
   const temporal = await connect({ address: server.address, namespace: server.namespace, configured: true });
   const connection = await NativeConnection.connect({ address: server.address });
-  const worker = await CadreWorker.create({ ...team, ...shared, connection, ledger, shutdownGrace: 1000 });
+  const worker = await CadreWorker.create({
+    agents: team.agents,
+    tasks: team.tasks,
+    ...shared,
+    connection,
+    ledger,
+    shutdownGrace: 1000,
+  });
   const running = worker.run();
   client = new CadreClient(temporal, shared);
   stop = async () => {
