@@ -163,7 +163,7 @@ export class TeamApi implements PageApi {
     return { knowledge, check };
   }
 
-  async tenantKnowledge(tenant: string): Promise<TenantKnowledgeStatus> {
+  async tenantKnowledge({ tenant }: { readonly tenant: string }): Promise<TenantKnowledgeStatus> {
     return this.client.knowledge.tenant(tenant).read();
   }
 

@@ -40,7 +40,7 @@ export function TenantKnowledge(): JSX.Element {
 }
 
 function Result({ tenant }: { readonly tenant: string }): JSX.Element {
-  const { value: report, error } = usePolled(() => call('tenantKnowledge', tenant), 'tenant');
+  const { value: report, error } = usePolled(() => call('tenantKnowledge', { tenant }), 'tenant');
   if (error !== undefined) return <Failure failure={error} />;
   if (report === undefined) return <p role="status">Reading…</p>;
   const { crdts, size } = report;
