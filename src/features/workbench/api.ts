@@ -119,7 +119,7 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   pauseSchedule(request: { readonly task: string; readonly paused: boolean }): Promise<ScheduleStatus>;
   agents(): Promise<readonly AgentStatus[]>;
   knowledge(): Promise<KnowledgeReport>;
-  tenantKnowledge(tenant: string): Promise<TenantKnowledgeStatus>;
+  tenantKnowledge(request: { readonly tenant: string }): Promise<TenantKnowledgeStatus>;
   userKnowledge(request: UserRequest): Promise<UserKnowledgeReport>;
 }
 
