@@ -30,16 +30,14 @@ import { ToolRun } from './tools/tool-run';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
 import { openEarlierCalls } from './delegation/earlier-calls';
 import { hasBuiltInAct } from '../activities/definition/built-in-mark';
-import { findDoubts } from './rules/find-doubts';
+import { findWarnings } from './rules/find-warnings';
 import { withFailedCalls } from './delegation/failed-calls';
 import { modelName } from './providers/model-object';
 import { announceNextCall } from '../storage/transcript/view';
 import { buildEarlierPrompt } from './earlier-conversations/earlier-prompt';
 import { wording } from '../util/wording';
 
-export { type CheckedAgent, readChecked } from './checked-agent';
-
-export interface OpenedAgent<Input, Output> extends Pick<OpenedParts, 'workspace' | 'doubts'> {
+export interface OpenedAgent<Input, Output> extends Pick<OpenedParts, 'workspace' | 'warningSource'> {
   readonly conversation: Omit<WithParts<Output>, 'prompt'>;
   readonly delegation: Delegation;
   readonly turn: Turn<Input> | undefined;
@@ -71,7 +69,7 @@ export async function openAgent<Input, Output>(
     tools,
     outputParagraphs: asked?.paragraphs ?? [],
   };
-  const { parts, agentTools, workspace, doubts } = await openParts(setup);
+  const { parts, agentTools, workspace, warningSource } = await openParts(setup);
   tools.history = await openHistory(setup, agentTools);
   const { settings, ...loop } = agentTools.loop;
   tools.trustsTool = (tool) => loop.rights(tool).trusted === true;
@@ -118,7 +116,7 @@ export async function openAgent<Input, Output>(
     ...omitUndefined({ stream }),
     read: asked === undefined ? readWithSdk<Output> : (_answer, text) => asked.read(text),
   };
-  return { conversation, delegation, turn, workspace, doubts };
+  return { conversation, delegation, turn, workspace, warningSource };
 }
 
 /** Returns the model agents that `agent` has replaced in its step, in their order. */
@@ -140,12 +138,12 @@ export async function act<Input, Output>(
   // `callAgent` runs an agent without its team.
   const { team } = readAttemptState(context);
   const delegates = team ? resolveHandoffs(definition.name, agent.delegates, team) : agent.delegates;
-  const { conversation, delegation, turn, workspace, doubts } = await openAgent(
+  const { conversation, delegation, turn, workspace, warningSource } = await openAgent(
     { ...agent, delegates },
     input,
     context,
   );
-  const { mayWrite } = doubts;
+  const { mayWrite } = warningSource;
   const { attempt, transcript } = conversation;
   if (mayHaveUnrecordedEffects(conversation, 'agent' in definition ? definition.agent : undefined))
     attempt.step?.attempt.note?.beginEffect();
@@ -181,7 +179,7 @@ export async function act<Input, Output>(
   }
   const isSilent = ending?.reason !== undefined;
   reportWork(attempt, transcript.state, isSilent, (tool) => agent.delegates.has(tool) || mayWrite(tool));
-  attempt.doubts = [...(attempt.doubts ?? []), ...findDoubts(doubts)];
+  attempt.doubts = [...(attempt.doubts ?? []), ...findWarnings(warningSource)];
   // A user's function around `act` may write too.
   const isWrapped = !hasBuiltInAct(team?.get(definition.name));
   if (isOwnStep && attempt.isReadByModel && !isWrapped)

@@ -5,7 +5,7 @@ import { PartList } from './loop/part-list';
 import { openMemoryPart } from './memory/memory-part';
 import type { PartSetup } from './part-setup';
 import { openFinalCheck } from './rules/final-check';
-import type { DoubtSource } from './rules/find-doubts';
+import type { WarningSource } from './rules/find-warnings';
 import { openRulesPart } from './rules/rules-part';
 import { SteeringPart } from './steering/steering-part';
 import { type AgentTools, collectTools } from './tools/agent-tools';
@@ -16,7 +16,7 @@ export interface OpenedParts {
   readonly parts: PartList;
   readonly agentTools: AgentTools;
   readonly workspace: Workspace | undefined;
-  readonly doubts: DoubtSource;
+  readonly warningSource: WarningSource;
 }
 
 /**
@@ -38,5 +38,5 @@ export async function openParts<Input, Output>(setup: PartSetup<Input, Output>):
 
   const list = [steering, jobs, board, files, rules, finalCheck, output, memory];
   const parts = new PartList(list.filter((part) => part !== undefined));
-  return { parts, agentTools, workspace: files?.workspace, doubts: rules.doubts };
+  return { parts, agentTools, workspace: files?.workspace, warningSource: rules.warningSource };
 }

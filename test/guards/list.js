@@ -247,8 +247,8 @@ const MONEY = [
   {
     title: 'run alone: one task for repeated requests',
     file: 'src/features/workbench/server/run-alone.ts',
-    text: 'request.idempotencyKey ?',
-    replacement: 'false ?',
+    text: 'const id = request.idempotencyKey',
+    replacement: 'const id = false',
     test: {
       file: 'test/features/workbench/server/team-api.test.ts',
       title: 'an agent that runs alone waits for its approval, and runs once for repeated requests',
@@ -1860,7 +1860,7 @@ const EFFECTS = [
     replacement: '',
     test: {
       file: 'test/models/rules/warnings.test.ts',
-      title: 'fails the step after %s, without another write, model call or agent',
+      title: 'fails the step after an uncertain write, without another write, model call or agent',
     },
   },
   {

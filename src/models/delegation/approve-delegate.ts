@@ -1,6 +1,6 @@
 /** Asks a person before a delegate or a task that has no `approval` of its own. The question is that of a tool. */
 import type { Terms } from '../gate/types';
-import type { ToolSlot } from '../loop/open-step';
+import type { RequestedCall } from '../loop/open-step';
 import { addRepeatNote, approveAfterUntrusted, approveCall } from '../tools/tool-approval';
 import type { ToolRun } from '../tools/tool-run';
 import type { Call } from '../../activities/calls/call';
@@ -9,10 +9,10 @@ import { classifyCall } from '../../core/delegation/classify-call';
 import type { Decision } from '../../core/event-log/decision';
 
 /** Throws the error for the model unless the person says yes. The terms of an earlier attempt replace `terms`. */
-export async function approveDelegate(run: ToolRun, slot: ToolSlot, terms: Terms): Promise<void> {
-  const { toolName: tool, toolCallId } = slot.call;
-  const { cause, repeats } = await recordTerms(run, slot, terms);
-  const number = run.countCallsUpTo(slot);
+export async function approveDelegate(run: ToolRun, requested: RequestedCall, terms: Terms): Promise<void> {
+  const { toolName: tool, toolCallId } = requested.call;
+  const { cause, repeats } = await recordTerms(run, requested, terms);
+  const number = run.countCallsUpTo(requested);
   const named: Ask = (question) =>
     run.context.ask({ ...question, name: `${tool}-${number}.${question.name}` });
   const decisions: Decision[] = [];
@@ -20,7 +20,7 @@ export async function approveDelegate(run: ToolRun, slot: ToolSlot, terms: Terms
     ask: repeats ? addRepeatNote(named) : named,
     decide: (one: Decision) => void decisions.push(one),
   };
-  const request = { tool, toolCallId, input: slot.sent };
+  const request = { tool, toolCallId, input: requested.sent };
   const refusal = await (cause === undefined
     ? approveCall(asking, request, run.trust.hasReadUntrusted)
     : approveAfterUntrusted(asking, request, cause)
@@ -31,21 +31,21 @@ export async function approveDelegate(run: ToolRun, slot: ToolSlot, terms: Terms
   if (refusal === undefined) return;
   for (const decision of decisions) run.context.decide(decision);
   run.log.noteOutcome(toolCallId, classifyCall({ result: { refusal, decisions } }));
-  run.noteIncomplete({ name: tool, slot, reason: refusal, mayHaveEffect: false, isRefused: true });
+  run.noteIncomplete({ name: tool, requested, reason: refusal, mayHaveEffect: false, isRefused: true });
   throw new Error(refusal);
 }
 
 /** Without this record, a deployment that exempts the delegate would run a call that the person has refused. */
-async function recordTerms(run: ToolRun, slot: ToolSlot, terms: Terms): Promise<Terms> {
+async function recordTerms(run: ToolRun, requested: RequestedCall, terms: Terms): Promise<Terms> {
   const call: Call<Terms> = {
     kind: 'tool',
-    name: `${slot.call.toolName}: question`,
-    request: { input: slot.sent },
+    name: `${requested.call.toolName}: question`,
+    request: { input: requested.sent },
     run: () => Promise.resolve(terms),
     unpaid: () => true,
     trace: false,
   };
-  return run.context.calls.run(slot.placeApproval(call)).catch((error: unknown) => {
+  return run.context.calls.run(requested.placeApproval(call)).catch((error: unknown) => {
     run.end(error);
     throw error;
   });

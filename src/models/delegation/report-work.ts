@@ -5,7 +5,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { StopReason } from '../../core/thread/stop-reason';
 import type { LoopState } from '../../storage/transcript/entries';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';
-import type { AnswerEnding, LoopEnd } from '../loop/sdk-loop';
+import type { AnswerEnding, LoopEnd } from '../loop/loop-end';
 import type { Conversing, StepTranscript } from '../loop/transcript';
 import { ownCalls } from '../tools/provider-tools';
 

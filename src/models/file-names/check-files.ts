@@ -45,11 +45,11 @@ export async function withFileChecks(
 
 /** A call that an earlier attempt has begun must get its result, even if its file is gone. */
 function hasBegun({ transcript, delegation }: Conversing<unknown>, tool: string, input: unknown): boolean {
-  return (transcript.step?.slots ?? []).some(
-    (slot) =>
-      slot.call.toolName === tool &&
-      canonicalJson(slot.sent) === canonicalJson(input) &&
-      (slot.hasBegun || delegation?.makeResumed(slot) !== undefined),
+  return (transcript.step?.requestedCalls ?? []).some(
+    (requested) =>
+      requested.call.toolName === tool &&
+      canonicalJson(requested.sent) === canonicalJson(input) &&
+      (requested.hasBegun || delegation?.makeResumed(requested) !== undefined),
   );
 }
 

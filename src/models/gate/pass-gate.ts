@@ -1,19 +1,19 @@
 /** Connects the pure gate to a conversation: collects the facts that all calls have, and counts or logs the verdict. */
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { wording } from '../../util/wording';
-import type { ToolSlot } from '../loop/open-step';
+import type { RequestedCall } from '../loop/open-step';
 import type { ToolRun } from '../tools/tool-run';
 import { decideCall } from './gate';
 import type { GateFacts, Refusal, Verdict } from './types';
 
 export interface GatedCall extends Omit<GateFacts, 'untrusted' | 'count'> {
-  readonly slot: ToolSlot | undefined;
+  readonly requested: RequestedCall | undefined;
   /** The key of the replaced agent's call whose result this one would get. */
   readonly reusedKey?: string | undefined;
 }
 
 /** Throws the failure of the step if an earlier call has put a `min` out of reach. */
-export function passGate(tools: ToolRun, { slot, reusedKey, ...call }: GatedCall): Verdict {
+export function passGate(tools: ToolRun, { requested, reusedKey, ...call }: GatedCall): Verdict {
   const { trust, counter } = tools;
   const isHandoff = call.kind === 'handoff';
   if (!isHandoff) tools.throwIfOutOfReach();
@@ -22,11 +22,11 @@ export function passGate(tools: ToolRun, { slot, reusedKey, ...call }: GatedCall
     untrusted: trust.hasReadUntrusted
       ? { cause: tools.findCause(), origin: trust.state.known, delegateCause: trust.delegateCause }
       : undefined,
-    count: counter?.findRoom(call.name, slot, reusedKey, isHandoff),
+    count: counter?.findRoom(call.name, requested, reusedKey, isHandoff),
   });
   // A call at a limit of the task is counted, because it may put a `min` out of reach.
   const isCounted = verdict.kind !== 'refuse' || verdict.reason === call.limit;
-  if (isCounted && !isHandoff) counter?.admit(call.name, slot, reusedKey);
+  if (isCounted && !isHandoff) counter?.admit(call.name, requested, reusedKey);
   return verdict;
 }
 

@@ -6,7 +6,7 @@ import type { CallRecord } from '../../core/delegation/types';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
 import { hashInput } from '../gate/writes';
-import type { ToolSlot } from './open-step';
+import type { RequestedCall } from './open-step';
 
 /** The facts about a call that its result for the model does not show. */
 export type CallFacts = Partial<Omit<EndedCall, 'name' | 'input' | 'answer'>>;
@@ -53,14 +53,14 @@ export class CallLog {
   }
 
   /** Notes the end of a call that has run as a step: a delegate, or a tool with `compensate`. */
-  noteStep(slot: ToolSlot | undefined, record: CallRecord | undefined): void {
-    if (slot === undefined || record?.result === undefined) return;
+  noteStep(requested: RequestedCall | undefined, record: CallRecord | undefined): void {
+    if (requested === undefined || record?.result === undefined) return;
     const { result, account, reports, noEffect, refused, warnings, hasOpenWork } = record;
     // A call has an account if anything in it has failed or was replaced.
     const leavesWork = account === undefined ? undefined : account.stays.length + account.unknown.length > 0;
     const hasNoWrite = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
     const isIdle = 'output' in result && hasNoWrite;
-    this.note(slot.call.toolCallId, {
+    this.note(requested.call.toolCallId, {
       hasRun: true,
       ...(refused && { outcome: 'refused', isDenied: true }),
       ...('failure' in result && leavesWork && { lasting: true }),

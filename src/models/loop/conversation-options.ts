@@ -101,8 +101,6 @@ export interface Conversation<Value> {
   readonly stream?: boolean;
   /** Reads an answer. `text` is the whole text, even if it came in several parts. `output`: the SDK's setting. */
   readonly read: (answer: Answer, text: string, output?: Output) => Promise<Reading<Value>> | Reading<Value>;
-  /** The agent's `check`, bound to its input. */
-  check?(this: void, output: Value, work: CheckedWork): unknown;
 }
 
 export interface RequiredCalls {

@@ -22,7 +22,8 @@ export interface Repair {
   readonly error?: string;
 }
 
-export class ToolSlot {
+/** One call in the model's answer, with the records that earlier attempts have for it. */
+export class RequestedCall {
   repair: Repair | undefined;
   /** Present if an earlier attempt of this release has begun the call. */
   readonly begun: BegunTool | undefined;
@@ -120,8 +121,8 @@ export class ToolSlot {
 }
 
 export class OpenStep {
-  readonly slots: readonly ToolSlot[];
-  private readonly free: Set<ToolSlot>;
+  readonly requestedCalls: readonly RequestedCall[];
+  private readonly free: Set<RequestedCall>;
 
   constructor(
     readonly place: string,
@@ -131,10 +132,10 @@ export class OpenStep {
     /** Present while an import runs. Empty if the transcript already has this answer. */
     private readonly imported?: readonly ImportedCall[],
   ) {
-    this.slots = toolCalls.map(
-      (call, index) => new ToolSlot(`${place}/${index}`, call, calls, imported?.[index]),
+    this.requestedCalls = toolCalls.map(
+      (call, index) => new RequestedCall(`${place}/${index}`, call, calls, imported?.[index]),
     );
-    this.free = new Set(this.slots);
+    this.free = new Set(this.requestedCalls);
   }
 
   /** True if the steps after this one may have records of an earlier release. Each of those is a separate run of the loop. */
@@ -142,26 +143,26 @@ export class OpenStep {
     return this.imported !== undefined;
   }
 
-  /** Returns the slot of a call that starts. Some servers give several calls one id, and a hook may repair a name. */
-  take(toolCallId: string, name: string): ToolSlot | undefined {
+  /** Returns the requested call that starts. Some servers give several calls one id, and a hook may repair a name. */
+  take(toolCallId: string, name: string): RequestedCall | undefined {
     const withId = [...this.free].filter(({ call }) => call.toolCallId === toolCallId);
-    const slot = withId.find(({ call }) => call.toolName === name) ?? withId[0];
-    if (slot !== undefined) this.free.delete(slot);
-    return slot;
+    const requested = withId.find(({ call }) => call.toolName === name) ?? withId[0];
+    if (requested !== undefined) this.free.delete(requested);
+    return requested;
   }
 
   async readRepairs(): Promise<void> {
-    await Promise.all(this.slots.map((slot) => slot.readRepair()));
+    await Promise.all(this.requestedCalls.map((requested) => requested.readRepair()));
   }
 
   /** `at`: index of the step's first message. `forHooks`: the step, if hooks may read it in later attempts. */
   finish(at: number, forHooks?: StepResult<ToolSet>): FinishedStep {
-    const tools = this.slots.flatMap(({ names, call: { toolCallId }, keys, delegate }) =>
+    const tools = this.requestedCalls.flatMap(({ names, call: { toolCallId }, keys, delegate }) =>
       names === undefined
         ? []
         : [{ ...names, toolCallId, keys, ...(delegate && forHooks && keepOutput(forHooks, toolCallId)) }],
     );
-    const delegates = this.slots.flatMap(({ delegate }) => delegate ?? []);
+    const delegates = this.requestedCalls.flatMap(({ delegate }) => delegate ?? []);
     return {
       answer: this.answer,
       at,

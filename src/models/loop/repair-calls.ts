@@ -2,7 +2,7 @@
 import type { LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import { failureInfo } from '../../core/errors/failure-info';
 import type { LoopSettings } from './conversation-options';
-import type { Repair, ToolSlot } from './open-step';
+import type { Repair, RequestedCall } from './open-step';
 import type { Conversing } from './transcript';
 
 type RepairHook = NonNullable<LoopSettings['experimental_repairToolCall']>;
@@ -11,14 +11,14 @@ type RepairHook = NonNullable<LoopSettings['experimental_repairToolCall']>;
 export function recordRepairs({ transcript, context, tools }: Conversing<unknown>, settings: object): object {
   const hook = (Reflect.get(settings, 'repairToolCall') ??
     Reflect.get(settings, 'experimental_repairToolCall')) as RepairHook | undefined;
-  if (hook === undefined && !transcript.step?.slots.some(({ repair }) => repair)) return {};
-  const taken = new WeakSet<ToolSlot>();
+  if (hook === undefined && !transcript.step?.requestedCalls.some(({ repair }) => repair)) return {};
+  const taken = new WeakSet<RequestedCall>();
   const recorded: RepairHook = async (options) => {
-    const slot = transcript.step?.slots.find(
+    const requested = transcript.step?.requestedCalls.find(
       (one) => !taken.has(one) && isSameCall(one.original, options.toolCall),
     );
-    if (slot === undefined) return hook?.(options) ?? null;
-    taken.add(slot);
+    if (requested === undefined) return hook?.(options) ?? null;
+    taken.add(requested);
     const run = async (): Promise<Repair> => {
       try {
         const call = await hook?.(options);
@@ -29,22 +29,22 @@ export function recordRepairs({ transcript, context, tools }: Conversing<unknown
         return { error: failureInfo(error).message };
       }
     };
-    const name = `${slot.original.toolName}: repair`;
+    const name = `${requested.original.toolName}: repair`;
     const call = {
       kind: 'tool',
       name,
-      request: slot.place,
+      request: requested.place,
       run,
       unpaid: (): boolean => true,
       trace: false,
     } as const;
     // The SDK would show any error to the model.
-    slot.repair ??= await context.calls.run(slot.placeRepair(call)).catch((error: unknown) => {
+    requested.repair ??= await context.calls.run(requested.placeRepair(call)).catch((error: unknown) => {
       tools.end(error);
       throw error;
     });
-    if (slot.repair.error !== undefined) throw new Error(slot.repair.error);
-    return slot.repair.call ? slot.call : null;
+    if (requested.repair.error !== undefined) throw new Error(requested.repair.error);
+    return requested.repair.call ? requested.call : null;
   };
   return { repairToolCall: recorded, experimental_repairToolCall: recorded };
 }

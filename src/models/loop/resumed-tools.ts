@@ -5,7 +5,7 @@ import { aiSdk } from '../ai-sdk';
 import type { Delegation } from '../delegation/delegation';
 import { recordedTool } from '../tools/recorded-tool';
 import type { ToolRun } from '../tools/tool-run';
-import type { OpenStep, ToolSlot } from './open-step';
+import type { OpenStep, RequestedCall } from './open-step';
 import type { AiTool } from '../tools/tool-types';
 
 export interface ResumedTools {
@@ -26,21 +26,21 @@ export function resumeTools(
 ): ResumedTools {
   const tools: ToolSet = {};
   let hasRemoved = false;
-  for (const slot of step.slots) {
-    const name = slot.call.toolName;
-    const delegate = slot.hasBegun ? undefined : delegation?.makeResumed(slot);
-    if (!slot.hasBegun && delegate === undefined) continue;
-    const offered = slot.hasBegun ? own : (delegation?.tools ?? {});
+  for (const requested of step.requestedCalls) {
+    const name = requested.call.toolName;
+    const delegate = requested.hasBegun ? undefined : delegation?.makeResumed(requested);
+    if (!requested.hasBegun && delegate === undefined) continue;
+    const offered = requested.hasBegun ? own : (delegation?.tools ?? {});
     const today = tools[name] ?? (Object.hasOwn(offered, name) ? offered[name] : undefined);
     hasRemoved ||= today?.execute === undefined;
-    const tool = today?.execute === undefined ? (delegate ?? removedTool(slot, run)) : today;
-    tools[name] = accepting(tool, slot, isCurrent);
+    const tool = today?.execute === undefined ? (delegate ?? removedTool(requested, run)) : today;
+    tools[name] = accepting(tool, requested, isCurrent);
   }
   return { tools, hasRemoved };
 }
 
 /** Returns the recorded result of the call, or an error for the model if it has none. */
-function removedTool({ call: { toolName }, begun }: ToolSlot, run: ToolRun): AiTool {
+function removedTool({ call: { toolName }, begun }: RequestedCall, run: ToolRun): AiTool {
   const execute = (): never => {
     const isGone = `The tool ${toolName} no longer exists`;
     // A call that asks a person has an entry before it runs.
@@ -51,14 +51,15 @@ function removedTool({ call: { toolName }, begun }: ToolSlot, run: ToolRun): AiT
   return recordedTool(toolName, tool, { trusted: begun?.trusted === true }, run);
 }
 
-/** Returns `tool` with a schema that also accepts the input of the call in `slot`. */
-function accepting(tool: AiTool, slot: ToolSlot, isCurrent: () => boolean): AiTool {
+/** Returns `tool` with a schema that also accepts the input of `requested`. */
+function accepting(tool: AiTool, requested: RequestedCall, isCurrent: () => boolean): AiTool {
   const { asSchema, jsonSchema } = aiSdk();
   const schema = asSchema<unknown>(tool.inputSchema);
   const inputSchema = jsonSchema(() => schema.jsonSchema, {
     validate: async (value) => {
       const result = (await schema.validate?.(value)) ?? { success: true, value };
-      const hasBegun = !result.success && isCurrent() && canonicalJson(value) === canonicalJson(slot.sent);
+      const hasBegun =
+        !result.success && isCurrent() && canonicalJson(value) === canonicalJson(requested.sent);
       return hasBegun ? { success: true, value } : result;
     },
   });

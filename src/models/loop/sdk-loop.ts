@@ -23,8 +23,6 @@ import { withdrawAnswer } from '../streams/live-answers';
 import { findEndlessChoice, readMissedChoice, requestMoreWork } from './unfinished-work';
 import { isWriteTool } from '../tools/provider-tools';
 
-export type { AnswerEnding, LoopEnd } from './loop-end';
-
 const UNPARSABLE_REPAIR =
   'The server could not parse your last answer, so none of it was used. Try again, and write each tool call in the exact format, with valid JSON.';
 

@@ -14,14 +14,14 @@ import { countOf } from '../../core/text/count-of';
 import { oneLine } from '../../core/text/one-line';
 import type { LoopState } from '../../storage/transcript/entries';
 import type { CallRoom } from '../gate/types';
-import type { ToolSlot } from '../loop/open-step';
+import type { RequestedCall } from '../loop/open-step';
 import { type CallRules, formatRange } from './call-rules';
 import { wording } from '../../util/wording';
 
 /** A call that has ended, and does not count towards `min`. */
 export interface IncompleteCall {
   readonly name: string;
-  readonly slot: ToolSlot | undefined;
+  readonly requested: RequestedCall | undefined;
   readonly reason: string;
   readonly mayHaveEffect: boolean;
   /** True if a person has refused the call, or has not approved it in time. */
@@ -40,7 +40,7 @@ export interface InheritedCalls {
 interface OpenAnswer {
   /** The name of each call. */
   readonly names: readonly string[];
-  /** The names of the calls that have a place under `max`, by their slots. */
+  /** The names of the calls that count towards `max`. */
   readonly admitted: Map<object, string>;
   readonly incomplete: IncompleteCall[];
   readonly reused: RemainingCall[];
@@ -71,19 +71,19 @@ export class CallCounter {
   }
 
   /** The counts before the open answer. */
-  get tallies(): CallTally[] {
+  get totals(): CallTally[] {
     const remaining = this.listRemaining().map(({ name, work }) => ({
       name,
       completed: work === 'completed' ? 1 : 0,
       started: 1,
     }));
-    return sumTallies([...this.handed, ...remaining, ...readOwnTallies(this.transcript.state)]);
+    return sumTallies([...this.handed, ...remaining, ...readOwnTotals(this.transcript.state)]);
   }
 
   /** The number of completed calls for each name of the agent. */
   get completed(): Record<string, number> {
     const none = this.names.map((name) => ({ name, completed: 0, started: 0 }));
-    return Object.fromEntries(sumTallies([...none, ...this.tallies]).map((one) => [one.name, one.completed]));
+    return Object.fromEntries(sumTallies([...none, ...this.totals]).map((one) => [one.name, one.completed]));
   }
 
   /** The number of calls that all `min` still need. */
@@ -95,7 +95,7 @@ export class CallCounter {
   describeRules(): string[] {
     if (this.rules.size === 0) return [];
     const ranges = [...this.rules].map(([name, range]) => {
-      const { completed } = this.tallyOf(name);
+      const { completed } = this.findTotal(name);
       return `${name} ${formatRange(range)}${completed === 0 ? '' : ` (${completed} already completed)`}`;
     });
     return [wording(`Tool calls for this request: ${ranges.join(', ')}.`, { calls: [...this.rules] })];
@@ -110,16 +110,22 @@ export class CallCounter {
   }
 
   /** Must run before the calls of an answer start. `begun`: those that an earlier attempt has begun. */
-  expect(names: readonly string[], begun: readonly ToolSlot[]): void {
+  expect(names: readonly string[], begun: readonly RequestedCall[]): void {
     this.answer = openAnswer(names, begun);
   }
 
   /** Returns what the gate needs to know. `key`: that of the remaining call whose result this one would get. */
-  findRoom(name: string, slot: ToolSlot | undefined, key: string | undefined, isHandoff: boolean): CallRoom {
+  findRoom(
+    name: string,
+    requested: RequestedCall | undefined,
+    key: string | undefined,
+    isHandoff: boolean,
+  ): CallRoom {
     const { admitted, reused, names } = this.answer;
     const { min = 0, max = Infinity } = this.rules.get(name) ?? {};
-    const taken = this.tallyOf(name).started + this.countAdmitted(name) - countNamed(reused, name);
-    const isCounted = (slot !== undefined && admitted.has(slot)) || this.findRemaining(key) !== undefined;
+    const taken = this.findTotal(name).started + this.countAdmitted(name) - countNamed(reused, name);
+    const isCounted =
+      (requested !== undefined && admitted.has(requested)) || this.findRemaining(key) !== undefined;
     return {
       min,
       max,
@@ -130,10 +136,10 @@ export class CallCounter {
   }
 
   /** Counts a call that has passed the gate towards its `max`. */
-  admit(name: string, slot: ToolSlot | undefined, key: string | undefined): void {
+  admit(name: string, requested: RequestedCall | undefined, key: string | undefined): void {
     const same = this.findRemaining(key);
     if (same !== undefined) this.answer.reused.push(same);
-    this.answer.admitted.set(slot ?? {}, name);
+    this.answer.admitted.set(requested ?? {}, name);
   }
 
   private findRemaining(key: string | undefined): RemainingCall | undefined {
@@ -144,10 +150,10 @@ export class CallCounter {
   noteIncomplete(call: IncompleteCall): void {
     const { admitted, incomplete } = this.answer;
     incomplete.push(call);
-    const { name, slot = {} } = call;
+    const { name, requested = {} } = call;
     // The first calls of an answer are the required ones. If one of those fails later, `finishAnswer` judges this one again.
     const alike = [...admitted.keys()].filter((one) => admitted.get(one) === name);
-    if (alike.indexOf(slot) < this.countMissing(name)) this.failIfRefused(name, incomplete);
+    if (alike.indexOf(requested) < this.countMissing(name)) this.failIfRefused(name, incomplete);
     if (!this.isReachable(name)) this.failOutOfReach(name, call.reason);
   }
 
@@ -156,7 +162,7 @@ export class CallCounter {
     const { state } = this.transcript;
     const { admitted, incomplete, reused } = this.answer;
     state.tallies = sumTallies([
-      ...readOwnTallies(state),
+      ...readOwnTotals(state),
       ...counts.flatMap(({ name, done = 0 }) => (name ? [{ name, completed: done, started: 0 }] : [])),
       ...[...admitted.values()].map((name) => ({ name, completed: 0, started: 1 })),
       ...incomplete.map(({ name, isCutOff, mayHaveEffect }) => ({
@@ -185,7 +191,7 @@ export class CallCounter {
   makeFailure(type: 'WorkIncomplete' | 'RequiredCallRefused', problem: string): CadreError {
     const counts = [...this.rules].map(([name, range]) => {
       const parallel = this.countAdmitted(name) - countNamed(this.answer.incomplete, name);
-      const count = `${name} ${this.tallyOf(name).completed} of ${formatRange(range)}`;
+      const count = `${name} ${this.findTotal(name).completed} of ${formatRange(range)}`;
       return parallel > 0 ? `${count} (${parallel} more requested in parallel)` : count;
     });
     return new CadreError(
@@ -209,7 +215,7 @@ export class CallCounter {
   /** Returns false if incomplete calls have left too few places under `max`. */
   private isReachable(name: string): boolean {
     const { min = 0, max = Infinity } = this.rules.get(name) ?? {};
-    const { started, completed } = this.tallyOf(name);
+    const { started, completed } = this.findTotal(name);
     if (completed >= min) return true;
     const wasted = this.answer.incomplete.filter(({ mayHaveEffect }) => mayHaveEffect);
     // The same call would keep such work from being undone, and get its result.
@@ -224,12 +230,12 @@ export class CallCounter {
     return this.remaining.filter(({ key }) => key === undefined || !reusedCalls.includes(key));
   }
 
-  private tallyOf(name: string): CallTally {
-    return this.tallies.find((one) => one.name === name) ?? { name, completed: 0, started: 0 };
+  private findTotal(name: string): CallTally {
+    return this.totals.find((one) => one.name === name) ?? { name, completed: 0, started: 0 };
   }
 
   private countMissing(name: string): number {
-    return Math.max(0, (this.rules.get(name)?.min ?? 0) - this.tallyOf(name).completed);
+    return Math.max(0, (this.rules.get(name)?.min ?? 0) - this.findTotal(name).completed);
   }
 
   private countAdmitted(name: string): number {
@@ -237,12 +243,12 @@ export class CallCounter {
   }
 }
 
-function openAnswer(names: readonly string[], begun: readonly ToolSlot[]): OpenAnswer {
-  const admitted = new Map(begun.map((slot) => [slot, slot.call.toolName]));
+function openAnswer(names: readonly string[], begun: readonly RequestedCall[]): OpenAnswer {
+  const admitted = new Map(begun.map((requested) => [requested, requested.call.toolName]));
   return { names, admitted, incomplete: [], reused: [] };
 }
 
-function readOwnTallies({ tallies, calls = [] }: LoopState): readonly CallTally[] {
+function readOwnTotals({ tallies, calls = [] }: LoopState): readonly CallTally[] {
   if (tallies !== undefined) return tallies;
   // A deployment has added the rule to an open conversation. Each failed call may have had an effect.
   return calls.flatMap(({ name, done = 0, failed = 0 }) =>

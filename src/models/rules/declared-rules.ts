@@ -1,6 +1,6 @@
 /** Checks the option `calls` when an agent is defined. The agent's first step checks the names that only an MCP server knows. */
 import type { ToolSet } from 'ai';
-import type { CheckedAgent } from '../act';
+import type { CheckedAgent } from '../checked-agent';
 import { POST_NOTE } from '../board/post-note';
 import { listDelegateTools } from '../delegation/delegates';
 import { listServerTools } from '../mcp/active-servers';

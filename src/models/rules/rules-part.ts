@@ -9,12 +9,12 @@ import type { AgentTools } from '../tools/agent-tools';
 import { CallCounter } from './call-counter';
 import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './call-rules';
 import { type BoundCheck, checkAnswer } from './check-answer';
-import { type DoubtSource, describeWarningsSoFar } from './find-doubts';
+import { type WarningSource, describeWarningsSoFar } from './find-warnings';
 import { readInheritedCalls, restoreCounts } from './inherited-calls';
 import { checkProviderRules } from './provider-rules';
 
 export interface RulesPart extends AgentPart {
-  readonly doubts: DoubtSource;
+  readonly warningSource: WarningSource;
 }
 
 /** `paused`: the jobs that cannot start in this turn, so that no `min` applies to them. Throws ConfigInvalid. */
@@ -27,18 +27,25 @@ export async function openRulesPart<Input, Output>(
   const { rules: allRules, names } = resolveRules(setup, agentTools);
   const rules = withoutMinimum(allRules, paused);
   const { mayWrite, loop } = agentTools;
-  const doubts: DoubtSource = { attempt, transcript, tools, names, delegates: agent.delegates, mayWrite };
-  const check = bindCheck(setup, doubts);
+  const warningSource: WarningSource = {
+    attempt,
+    transcript,
+    tools,
+    names,
+    delegates: agent.delegates,
+    mayWrite,
+  };
+  const check = bindCheck(setup, warningSource);
   if (rules.size === 0 && check === undefined)
     // If a deployment has removed the rule, a later one must not find outdated counts.
-    return { doubts, afterTools: () => void (transcript.state.tallies = undefined) };
+    return { warningSource, afterTools: () => void (transcript.state.tallies = undefined) };
 
   const inherited = await readInheritedCalls({ ...loop, attempt, tools });
   const counter = new CallCounter(rules, names, transcript, inherited);
   // Each call asks the counter before it runs.
   tools.counter = counter;
   return {
-    doubts,
+    warningSource,
     paragraphs: counter.describeRules(),
     requiredCalls: counter,
     resume: restoreCounts,
@@ -80,12 +87,13 @@ function resolveRules<Input, Output>(
 /** Returns the `check` of the agent, or of the first replaced agent that has one. */
 function bindCheck<Input, Output>(
   { agent, replaced, input }: PartSetup<Input, Output>,
-  doubts: DoubtSource,
+  warningSource: WarningSource,
 ): BoundCheck | undefined {
   const agents = [agent as CheckedAgent<unknown, unknown>, ...replaced];
   const check = agents.find(({ definition }) => definition.check)?.definition.check;
   return (
-    check && ((value, work) => check(value, Object.assign(work, describeWarningsSoFar(doubts), { input })))
+    check &&
+    ((value, work) => check(value, Object.assign(work, describeWarningsSoFar(warningSource), { input })))
   );
 }
 

@@ -7,7 +7,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Decide } from '../tools/sdk-approvals';
 import { parseRuleRefusal } from '../../core/delegation/classify-call';
 import type { Answer } from '../loop/conversation-options';
-import type { ToolSlot } from '../loop/open-step';
+import type { RequestedCall } from '../loop/open-step';
 
 type Part = Answer['content'][number];
 
@@ -18,10 +18,10 @@ const DENIED = new WeakSet<object>();
 export async function noteDenial(
   toolCall: { readonly toolName: string },
   decide: Decide,
-  slot: ToolSlot | undefined,
+  requested: RequestedCall | undefined,
 ): Promise<void> {
-  const isDenied = slot?.hasBegun
-    ? readReason(valueAt(await slot.readResult(), ['refusal']), toolCall.toolName) !== undefined
+  const isDenied = requested?.hasBegun
+    ? readReason(valueAt(await requested.readResult(), ['refusal']), toolCall.toolName) !== undefined
     : await isDeniedNow(decide);
   if (isDenied) DENIED.add(toolCall);
 }

@@ -54,12 +54,12 @@ function checkCalls({ delegation, tools, transcript }: Conversing<unknown>, sett
         'toolApproval',
         `it denies ${toolName}, which the provider runs. Leave that tool out of \`activeTools\``,
       );
-    const slot = transcript.step?.slots.find(
+    const requested = transcript.step?.requestedCalls.find(
       ({ call }) => call.toolCallId === toolCallId && call.toolName === toolName,
     );
-    if (!Object.hasOwn(delegation?.tools ?? {}, toolName)) return noteDenial(toolCall, decide, slot);
+    if (!Object.hasOwn(delegation?.tools ?? {}, toolName)) return noteDenial(toolCall, decide, requested);
     // The rule may answer differently once the delegate has done its work.
-    if (slot !== undefined && delegation?.makeResumed(slot) !== undefined) return;
+    if (requested !== undefined && delegation?.makeResumed(requested) !== undefined) return;
     const { type } = await decide();
     if (type === 'denied' || (type === 'user-approval' && !delegation?.needsApproval(toolName)))
       throw refuseField(

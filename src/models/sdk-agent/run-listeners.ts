@@ -101,8 +101,10 @@ export class RunListeners {
   /** Returns true if an earlier attempt has started the call. */
   private hasBegun(toolCallId: string): boolean {
     const { transcript, delegation } = this.conversation;
-    const slot = transcript.step?.slots.find((one) => one.call.toolCallId === toolCallId);
-    return slot !== undefined && (slot.hasBegun || delegation?.makeResumed(slot) !== undefined);
+    const requested = transcript.step?.requestedCalls.find((one) => one.call.toolCallId === toolCallId);
+    return (
+      requested !== undefined && (requested.hasBegun || delegation?.makeResumed(requested) !== undefined)
+    );
   }
 
   private async withSteps(event: SdkEvent): Promise<SdkEvent> {

@@ -1,6 +1,6 @@
 /** Lists the tools of a model agent with their rights, without opening a conversation or an MCP server. */
 import type { ToolSet } from 'ai';
-import { type CheckedAgent, readChecked } from '../act';
+import { type CheckedAgent, readChecked } from '../checked-agent';
 import { listJobTools } from '../jobs/job-tools';
 import type { McpServers } from '../mcp/mcp-server';
 import { modelToolName } from '../mcp/active-servers';

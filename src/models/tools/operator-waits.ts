@@ -3,7 +3,7 @@
  * the agents' options, so it misses untrusted text that code passes in: inputs from `run`, prompts and imports.
  */
 import type { AnyAgent } from '../../activities/define-agent';
-import { readChecked } from '../act';
+import { readChecked } from '../checked-agent';
 import { isAgent } from '../delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from './declared-tools';
 import { describeTrustRights, returnsReceipt } from '../delegation/code-delegates';

@@ -10,7 +10,7 @@ import type { Terms } from '../gate/types';
 import { makeOutcomeUnknown } from '../gate/unknown-outcome-rule';
 import { findKeptKey } from '../gate/write-rules';
 import { countsAsWrite, identifyStepCall, identifyToolCall } from '../gate/writes';
-import type { ToolSlot } from '../loop/open-step';
+import type { RequestedCall } from '../loop/open-step';
 import { sendsNewAddress } from './known-addresses';
 import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
@@ -25,7 +25,7 @@ export interface PlannedCall {
   /** The input as the model sent it. */
   readonly sent: unknown;
   /** The call's entry in the transcript, if the conversation has one. */
-  readonly slot: ToolSlot | undefined;
+  readonly requested: RequestedCall | undefined;
   /** Position among all tool calls of the conversation, from 1. */
   readonly position: number;
   /** The names and terms that are stored when the call begins. */
@@ -43,15 +43,17 @@ export interface PlannedCall {
 export function planCall(
   tools: ToolRun,
   call: ToolCall,
-  slot: ToolSlot | undefined,
+  requested: RequestedCall | undefined,
   { waited }: Admission,
   interrupted: BegunTool | undefined,
 ): PlannedCall {
   const { toolCallId, name, rights } = call;
   const position = tools.trust.countCall();
-  const begun = slot?.begun;
+  const begun = requested?.begun;
   const input =
-    begun === undefined ? call.input : keepTypes('input' in begun ? begun.input : slot?.sent, call.input);
+    begun === undefined
+      ? call.input
+      : keepTypes('input' in begun ? begun.input : requested?.sent, call.input);
   const own = listOwnRules(rights, call.approval);
   const nextId = begun?.id ?? tools.namer.peekId(name, input);
   const equalBefore = splitName(nextId)[1] - 1;
@@ -67,9 +69,9 @@ export function planCall(
     kind: 'tool',
     name,
     rights,
-    slot,
+    requested,
     approval: classifyRules(own),
-    hasBegun: slot?.hasBegun === true,
+    hasBegun: requested?.hasBegun === true,
     // A try of an earlier release has no such number, and runs again as it did there.
     isInterrupted: interrupted?.resolutions !== undefined && interrupted.resolutions >= resolutions,
     stored: begun,
@@ -88,22 +90,22 @@ export function planCall(
 
   const sent = tools.sentInputs.get(toolCallId) ?? input;
   const { id, asker, first } = begun ?? tools.namer.next(tools.agent, name, input, sent, position);
-  if (slot !== undefined) slot.names = { id, asker, first };
+  if (requested !== undefined) requested.names = { id, asker, first };
   const isRepeat = verdict.kind === 'reuse' && verdict.reason === 'repeat';
-  const terms = begun?.asks === undefined ? describeUse(call, input, slot, verdict.terms) : begun;
+  const terms = begun?.asks === undefined ? describeUse(call, input, requested, verdict.terms) : begun;
   const ordering = omitUndefined({
     reuses: isRepeat || undefined,
     resolutions:
       rights.hasNoKey && countsAsWrite(rights) && verdict.kind !== 'reuse' ? resolutions : undefined,
-    isAlone: chooseLane(tools, call, slot) === 'alone' || undefined,
-    key: slot?.hasBegun ? begun?.key : history && findKeptKey(name, history),
+    isAlone: chooseLane(tools, call, requested) === 'alone' || undefined,
+    key: requested?.hasBegun ? begun?.key : history && findKeptKey(name, history),
   });
   const reused = isRepeat ? makeRepeatRecord(name, tools.history?.findResult(compared)) : replacedResult;
   return {
     call,
     request: { tool: name, toolCallId, input },
     sent,
-    slot,
+    requested,
     position,
     use: { ...terms, ...ordering, id, asker, first },
     rules: verdict.kind === 'ask' ? chooseRules(verdict.terms, own) : [],
@@ -117,9 +119,9 @@ export function planCall(
 export function chooseLane(
   { history }: ToolRun,
   { name, browser }: ToolCall,
-  slot: ToolSlot | undefined,
+  requested: RequestedCall | undefined,
 ): Lane {
-  const isAlone = slot?.hasBegun ? slot.begun?.isAlone : history?.runsAlone(name);
+  const isAlone = requested?.hasBegun ? requested.begun?.isAlone : history?.runsAlone(name);
   if (isAlone) return 'alone';
   return browser ? 'browser' : 'server';
 }
@@ -150,10 +152,10 @@ function chooseRules({ asks }: Terms, own: readonly ToolApproval[]): readonly To
 function describeUse(
   { rights }: ToolCall,
   input: unknown,
-  slot: ToolSlot | undefined,
+  requested: RequestedCall | undefined,
   { asks, hasApproval, cause, ...terms }: Terms,
 ): Terms & Pick<BegunTool, 'input'> {
-  const isInputAsSent = slot === undefined || canonicalJson(input) === canonicalJson(slot.sent);
+  const isInputAsSent = requested === undefined || canonicalJson(input) === canonicalJson(requested.sent);
   return omitUndefined({
     input: isInputAsSent ? undefined : input,
     asks,

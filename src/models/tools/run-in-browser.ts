@@ -9,11 +9,11 @@ import type { BrowserOutput, ToolContext } from './tool-types';
 
 export async function runInBrowser(
   tools: ToolRun,
-  { request, use, slot, position, admission }: PlannedCall & { readonly admission: Admission },
+  { request, use, requested, position, admission }: PlannedCall & { readonly admission: Admission },
   output: BrowserOutput,
   { decide }: ToolContext,
 ): Promise<BrowserResult> {
-  const key = digest(JSON.stringify([tools.context.idempotencyKey, slot?.place, use.asker]), 32);
+  const key = digest(JSON.stringify([tools.context.idempotencyKey, requested?.place, use.asker]), 32);
   const outputSchema = await output.readSchema();
   const asked = { ...request, ...omitUndefined({ outputSchema }), key };
   const question = await admission.shareQuestion((shared) => shared.add(position, asked));

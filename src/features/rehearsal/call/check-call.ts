@@ -8,7 +8,7 @@ import { wholeTeam } from '../../../activities/delegation/whole-team';
 import { deepCopy } from '../../../core/values/deep-copy';
 import { inputInvalid } from '../../../core/errors/failures';
 import { valueAt } from '../../../core/values/json';
-import { type CheckedAgent, readChecked } from '../../../models/act';
+import { type CheckedAgent, readChecked } from '../../../models/checked-agent';
 import { identifyOwn } from '../../../models/loop/conversation-id';
 import type { LoopSettings, Model } from '../../../models/loop/conversation-options';
 import { dependsOnScope } from '../../../models/mcp/mcp-scope';

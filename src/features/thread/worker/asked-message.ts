@@ -13,7 +13,7 @@ import type { Author, ChatMessage, SentText } from '../../../core/thread/records
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { WITHOUT_TEXT } from '../../../core/thread/user-message';
 import { filesIn } from '../../../core/values/stored-file';
-import { readChecked } from '../../../models/act';
+import { readChecked } from '../../../models/checked-agent';
 import { HIDDEN_MESSAGE } from '../../../models/thread/refused-content';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { listParagraphs } from '../../../storage/transcript/as-text';

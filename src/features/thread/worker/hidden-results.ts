@@ -1,7 +1,7 @@
 /** The note on replaced and undone calls is text, in which `prepareStep` would not recognise a tool result that it hides. */
 import type { AnyAgent } from '../../../activities/define-agent';
 import { valueAt } from '../../../core/values/json';
-import { readChecked } from '../../../models/act';
+import { readChecked } from '../../../models/checked-agent';
 import type { EffectNews } from './effect-news';
 
 /** Leaves the results out if `agent`, or one to which it can hand the conversation, has such a hook. */

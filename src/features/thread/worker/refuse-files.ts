@@ -3,7 +3,7 @@ import type { AnyAgent } from '../../../activities/define-agent';
 import { isModelAgent } from '../../../activities/definition/model-agent-mark';
 import type { FailureInfo } from '../../../core/errors/failures';
 import type { StoredFile } from '../../../core/values/stored-file';
-import { readChecked } from '../../../models/act';
+import { readChecked } from '../../../models/checked-agent';
 import { refuseFile, refuseUnreadable } from '../../../models/thread/unreadable-files';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { unlessMissing } from '../../../storage/copies/find-copy';

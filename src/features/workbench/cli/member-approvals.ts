@@ -1,7 +1,7 @@
 /** Lists the calls of a model agent that can need a person's approval. It runs none of the user's rules. */
 import type { AnyAgent } from '../../../activities/define-agent';
 import { isRecord, valueAt } from '../../../core/values/json';
-import { readChecked } from '../../../models/act';
+import { readChecked } from '../../../models/checked-agent';
 import { listGatedDelegates } from '../../../models/delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from '../../../models/tools/declared-tools';
 import { NEVER_ASK } from '../../../models/workspace/options';

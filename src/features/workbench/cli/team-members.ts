@@ -7,7 +7,7 @@ import { isToolAgent } from '../../../activities/definition/model-agent-mark';
 import type { Task } from '../../../activities/tasks/define-task';
 import { isTask } from '../../../activities/tasks/tasks-by-name';
 import { fallbackOf } from '../../../core/attempt/policy';
-import { readChecked } from '../../../models/act';
+import { readChecked } from '../../../models/checked-agent';
 import { formatRange } from '../../../models/rules/call-rules';
 import { listDeclaredTools } from '../../../models/tools/declared-tools';
 import type { AgentSetup } from '../chat-api';

@@ -16,7 +16,7 @@ import type { CheckedWork } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
 import { wasCompleted } from './open-writes';
 
-export interface DoubtSource extends Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'> {
+export interface WarningSource extends Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'> {
   /** The names of all tools and delegates of the agent. */
   readonly names: readonly string[];
   readonly delegates: Delegates;
@@ -24,7 +24,7 @@ export interface DoubtSource extends Pick<Conversing<unknown>, 'attempt' | 'tran
   readonly mayWrite: (name: string) => boolean;
 }
 
-export function findDoubts(source: DoubtSource): Doubt[] {
+export function findWarnings(source: WarningSource): Doubt[] {
   const { transcript, tools } = source;
   // The model sees and corrects its failed edits and commands, and runs the same command many times.
   const calls = tools.log.calls.filter(
@@ -43,17 +43,17 @@ export function findDoubts(source: DoubtSource): Doubt[] {
 }
 
 /** Returns the warnings that `check` gets: those that the step would have with this answer, and those of its calls. */
-export function describeWarningsSoFar(source: DoubtSource): Pick<CheckedWork, 'warnings'> {
+export function describeWarningsSoFar(source: WarningSource): Pick<CheckedWork, 'warnings'> {
   const { attempt, transcript, tools } = source;
   const endings = listEndings(omitUndefined({ cutOff: transcript.state.cutOff }));
-  const own = [...endings, ...findDoubts(source), ...(attempt.replacement?.doubts ?? [])];
+  const own = [...endings, ...findWarnings(source), ...(attempt.replacement?.doubts ?? [])];
   const ofStep = own.map((doubt) => toWarning(tools.context.step, tools.agent, doubt));
   const ofCalls = tools.log.calls.flatMap(({ warnings = [] }) => warnings);
   const warnings = limitByKind([...ofStep, ...ofCalls], WARNINGS_MAXIMUM);
   return warnings.length === 0 ? {} : { warnings };
 }
 
-function findSilence({ transcript, mayWrite }: DoubtSource): Doubt[] {
+function findSilence({ transcript, mayWrite }: WarningSource): Doubt[] {
   const { isSilent, calls = [] } = transcript.state;
   // Only a provider can run a tool that the agent has not declared.
   const hasWritten = calls.some(
@@ -62,7 +62,7 @@ function findSilence({ transcript, mayWrite }: DoubtSource): Doubt[] {
   return isSilent && hasWritten ? [{ kind: 'silent' }] : [];
 }
 
-function findFailed(source: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+function findFailed(source: WarningSource, calls: readonly EndedCall[]): Doubt[] {
   const done = calls.filter(({ outcome }) => outcome === 'done');
   const failed = calls.filter(({ outcome }) => outcome !== 'done');
   const isHandoff = ({ name = '' }: EndedCall): boolean => source.delegates.get(name)?.isHandoff === true;
@@ -73,7 +73,7 @@ function findFailed(source: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
   return open.map((call) => describeFailure(source, call));
 }
 
-function describeFailure({ attempt, delegates }: DoubtSource, { name, outcome }: EndedCall): Doubt {
+function describeFailure({ attempt, delegates }: WarningSource, { name, outcome }: EndedCall): Doubt {
   const isRefused = outcome === 'refused';
   const delegate = delegates.get(name ?? '');
   const { handoffLimit: limit } = attempt;
@@ -84,7 +84,7 @@ function describeFailure({ attempt, delegates }: DoubtSource, { name, outcome }:
 }
 
 /** An earlier release has begun the conversation, and has only counted its calls. */
-function findUnlogged({ transcript, tools, delegates, mayWrite }: DoubtSource): Doubt[] {
+function findUnlogged({ transcript, tools, delegates, mayWrite }: WarningSource): Doubt[] {
   const logged = new Set(tools.log.calls.filter(({ outcome }) => outcome !== 'done').map(({ name }) => name));
   const matters = (name: string | undefined): boolean =>
     name === undefined || delegates.has(name) || (mayWrite(name) && !tools.workspace?.has(name));
@@ -94,7 +94,7 @@ function findUnlogged({ transcript, tools, delegates, mayWrite }: DoubtSource): 
 }
 
 /** Finds the required delegates of which too few calls have begun a write. */
-function findIdle({ tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+function findIdle({ tools, mayWrite }: WarningSource, calls: readonly EndedCall[]): Doubt[] {
   return [...(tools.counter?.rules ?? [])].flatMap(([name, { min }]): Doubt[] => {
     const done = calls.filter((one) => one.name === name && one.outcome === 'done');
     const working = done.filter(({ isIdle }) => !isIdle);
@@ -103,7 +103,7 @@ function findIdle({ tools, mayWrite }: DoubtSource, calls: readonly EndedCall[])
   });
 }
 
-function findUncertain({ tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+function findUncertain({ tools, mayWrite }: WarningSource, calls: readonly EndedCall[]): Doubt[] {
   return calls.flatMap(({ name, lasting }): Doubt[] => {
     if (name === undefined || !lasting || !mayWrite(name) || tools.isDroppedWithAgent(name)) return [];
     return [{ kind: 'uncertainWrite', name }];
@@ -111,7 +111,7 @@ function findUncertain({ tools, mayWrite }: DoubtSource, calls: readonly EndedCa
 }
 
 /** A conversation that 0.7.0 or an earlier release has begun may have run an equal write twice. */
-function findUngatedRepeats({ tools, mayWrite }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+function findUngatedRepeats({ tools, mayWrite }: WarningSource, calls: readonly EndedCall[]): Doubt[] {
   const counts = new Map<string, { readonly name: string; readonly times: number }>();
   for (const { name, input, outcome, isIdle, isGated } of calls) {
     if (name === undefined || isGated || outcome !== 'done' || isIdle) continue;
@@ -124,7 +124,7 @@ function findUngatedRepeats({ tools, mayWrite }: DoubtSource, calls: readonly En
   return repeated.map((one) => ({ kind: 'repeatedWrite', ...one }));
 }
 
-function findReplaced({ attempt, tools, names }: DoubtSource, calls: readonly EndedCall[]): Doubt[] {
+function findReplaced({ attempt, tools, names }: WarningSource, calls: readonly EndedCall[]): Doubt[] {
   // Other code has called `act` in its own step.
   if (attempt.step?.agent !== tools.agent) return [];
   return listReplacedDoubts(attempt, {
