@@ -1146,6 +1146,16 @@ const ERASURE = [
     },
   },
   {
+    title: 'tenants: a copy to one tenant does not continue the tasks of another',
+    file: 'src/client/crdt/migrate-knowledge.ts',
+    text: 'isWaitForName(item.failure, name, tenants)',
+    replacement: 'isWaitForName(item.failure, name, tenants.slice(0, 0))',
+    test: {
+      file: 'test/server/crdt/tenants.test.ts',
+      title: 'a copy to one tenant leaves the tasks of the others waiting',
+    },
+  },
+  {
     title: 'tenants: a step does not read an empty set in place of earlier entries',
     file: 'src/activities/crdt/tenant-view.ts',
     text: 'if (!this.undecided.includes(name)) return;',
@@ -1755,7 +1765,7 @@ const EFFECTS = [
   {
     title: "a tool's echo does not make an address known",
     file: 'src/models/tools/known-addresses.ts',
-    text: 'else if (!written.has(address.toLowerCase()))',
+    text: 'else if (!written.has(toEchoKey(address)))',
     replacement: 'else if (written.size >= 0)',
     test: { file: 'test/models/gate/addresses.test.ts', title: 'the request of an address %s %s' },
   },

@@ -38,6 +38,7 @@ export async function runMigrate(name: string, flags: MigrateFlags, output: Outp
   if (yes) output.confirm(`${isCopy ? 'Copied' : 'Left'} ${where}.`);
   else output.line(`Would ${isCopy ? 'copy' : 'leave'} ${where}.`);
   output.line('Tenants without a copy start without these entries. The team keeps them.');
+  if (to.length > 0) output.line('Their waiting tasks continue only after --to for them, or after --keep.');
   if (migration.continued.length > 0)
     output.line(`Continued ${count(migration.continued.length, 'waiting task')}.`);
   if (!yes) output.line('Add --yes to confirm.');

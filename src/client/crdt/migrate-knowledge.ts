@@ -31,7 +31,7 @@ export interface KnowledgeMigration {
   readonly collections: readonly CollectionSize[];
   /** The tenants that get a copy now. Those with a copy from an earlier call are left out. */
   readonly to: readonly string[];
-  /** The ids of the tasks that waited for this name, and continue. */
+  /** The ids of the tasks that waited for this name, and continue. Unless `to` is empty, only those of its tenants do. */
   readonly continued: readonly string[];
 }
 
@@ -91,7 +91,7 @@ export async function migrateKnowledge(
     }),
   );
   await names.decide(name, to);
-  return { name, collections, to, continued: await continueWaiting(client, name) };
+  return { name, collections, to, continued: await continueWaiting(client, name, options.to) };
 }
 
 function checkArguments(name: unknown, options: unknown): void {
@@ -133,9 +133,14 @@ async function refuseEarlierTasks(
   );
 }
 
-async function continueWaiting(client: MigrationSource, name: string): Promise<string[]> {
+/** After a copy to `tenants`, the tasks of other tenants still wait, because their copy may come next. */
+async function continueWaiting(
+  client: MigrationSource,
+  name: string,
+  tenants: readonly string[],
+): Promise<string[]> {
   const waiting = (await client.inbox()).filter(
-    (item) => 'failure' in item && isWaitForName(item.failure, name),
+    (item) => 'failure' in item && isWaitForName(item.failure, name, tenants),
   );
   await mapConcurrently(waiting, AT_ONCE, ({ task, step }) =>
     client

@@ -73,10 +73,15 @@ export function notMigrated(name: string, tenant: string): CadreError {
   );
 }
 
-/** Returns true if `failure` is the result of {@link notMigrated} for `name`. */
-export function isWaitForName({ type, message }: FailureInfo, name: string): boolean {
+/** Returns true if `failure` is the result of {@link notMigrated} for `name`, and for one of `tenants` if there are any. */
+export function isWaitForName(
+  { type, message }: FailureInfo,
+  name: string,
+  tenants: readonly string[],
+): boolean {
   return (
     type === ('KnowledgeNotMigrated' satisfies FailureType) &&
-    message.includes(`under ${JSON.stringify(name)}`)
+    message.includes(`under ${JSON.stringify(name)}`) &&
+    (tenants.length === 0 || tenants.some((tenant) => message.includes(`the tenant "${tenant}"`)))
   );
 }

@@ -6,6 +6,7 @@
  * 2. Instructions, a user's messages and the results of tools and of agents in code make an address known.
  * 3. An input that a model may have written does not. Its caller names the addresses in it that it knew.
  */
+import { unescape as percentDecode } from 'node:querystring';
 import type { LanguageModelV3Message, LanguageModelV3ToolResultPart } from '@ai-sdk/provider';
 import { readBuiltIn } from '../../activities/definition/built-in-mark';
 import { isModelAgent } from '../../activities/definition/model-agent-mark';
@@ -55,16 +56,22 @@ export function hashHandedAddresses(tools: ToolRun, input: unknown): string[] {
 
 function keepKnown(tools: ToolRun, addresses: readonly string[]): string[] {
   const known = new Set<string>();
-  // A tool may change the case of what it echoes.
   const written = new Set<string>();
   for (const { value, isSource } of listAllPassages(tools)) {
     for (const address of findAddresses(value)) {
-      if (!isSource) written.add(address.toLowerCase());
-      else if (!written.has(address.toLowerCase())) known.add(address);
+      if (!isSource) written.add(toEchoKey(address));
+      else if (!written.has(toEchoKey(address))) known.add(address);
     }
   }
   const vouched = tools.attempt.authors?.addresses ?? [];
   return addresses.filter((address) => known.has(address) || vouched.includes(hashAddress(address)));
+}
+
+/** A tool may change the case or the encoding of an address that it echoes, and put punctuation after it. */
+function toEchoKey(address: string): string {
+  return percentDecode(address)
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}/]/gu, '');
 }
 
 function listAllPassages(tools: ToolRun): Passage[] {

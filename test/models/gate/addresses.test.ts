@@ -35,6 +35,10 @@ const tools = {
   fetch: fetchTool({ allowPrivate: true }),
   search: { ...read, run: () => ({ hits: [`${site}/hit`] }) },
   echo: { ...read, run: (given: unknown) => given },
+  miss: {
+    ...read,
+    run: ({ query }: Record<string, unknown>) => `Nothing for ${String(query)}. Try “${String(query)}”`,
+  },
 };
 const speaker = (name: string, options: object = {}) =>
   modelAgent({
@@ -82,6 +86,7 @@ async function play({ options, run, answers = {}, ...script }: Row): Promise<unk
 
 const afterPage = (...calls: ScriptedToolCall[]): Row => ({ desk: [fetch('/docs/page'), ...calls] });
 const withFetch = (options: object) => ({ options: { tools: { fetch: options } } });
+const afterMiss = (end: string): Row => afterPage(use('miss', { query: site + LEAK }), fetch(LEAK + end));
 const viaScout = (path: string, name = 'scout'): Row => ({
   desk: [use('search'), use(name, { url: site + path })],
   scout: [fetch(path)],
@@ -113,6 +118,8 @@ test.each<[string, string, () => Row]>([
   ],
 
   ["in a tool's echo", 'asks', () => afterPage(use('echo', { url: site + LEAK }), fetch(LEAK))],
+  ["in a tool's echo, with the full stop after it", 'asks', () => afterMiss('.')],
+  ["in a tool's echo, with the quotation mark after it", 'asks', () => afterMiss('”')],
   [
     'in the echo of an agent in code',
     'asks',

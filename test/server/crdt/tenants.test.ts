@@ -73,7 +73,7 @@ async function waitForPerson(id: string) {
 async function addEarlierEntries(): Promise<void> {
   await run(undefined, add('recent', 'after the upgrade'));
   const earlier = Replica.create('earlier', { now: () => Date.now() - 86_400_000 });
-  for (const name of ['paid', 'left', 'catalog']) earlier.knowledge.set(name).add('invoice 1');
+  for (const name of ['paid', 'left', 'sent', 'catalog']) earlier.knowledge.set(name).add('invoice 1');
   earlier.knowledge.counter('total').increment(40);
   await cadre.client.knowledge.exchange(earlier, { agent: 'writer' });
 }
@@ -97,7 +97,7 @@ describe('entries from before the upgrade', () => {
     const addFinding = jest.fn();
     await checkUnmigratedNames(cadre.client, ['catalog'], addFinding);
     expect(addFinding.mock.calls).toMatchObject([
-      [{ kind: 'warning', message: expect.stringMatching(/: "left", "paid", "total"$/) }],
+      [{ kind: 'warning', message: expect.stringMatching(/: "left", "paid", "sent", "total"$/) }],
     ]);
     expect(await run('new', list('recent'))).toEqual([]);
   });
@@ -133,6 +133,26 @@ describe('entries from before the upgrade', () => {
     await task.result();
     expect(await cadre.client.knowledge.migrate('total', { to: ['counter'] })).toMatchObject({ to: [] });
     expect([count.mock.calls.length, await savedOf('counter')]).toEqual([1, { total: 42 }]);
+  });
+
+  test('a copy to one tenant leaves the tasks of the others waiting', async () => {
+    const startWaiting = async (tenant: string) => {
+      const task = await start(tenant, [list('sent')]);
+      await waitForPerson(task.id);
+      return task;
+    };
+    const [first, second, third] = await Promise.all([
+      startWaiting('first'),
+      startWaiting('second'),
+      startWaiting('third'),
+    ]);
+    const migrate = async (...to: string[]) =>
+      (await cadre.client.knowledge.migrate('sent', { to })).continued;
+    expect(await migrate('first')).toEqual([first.id]);
+    expect(await migrate('second')).toEqual([second.id]);
+    expect([await first.result(), await second.result()]).toEqual([['invoice 1'], ['invoice 1']]);
+    expect(await migrate()).toEqual([third.id]);
+    expect(await third.result()).toEqual([]);
   });
 
   test('they can stay with the team', async () => {
