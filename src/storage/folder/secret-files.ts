@@ -6,7 +6,9 @@ import { isInGit } from './entries';
 const ENV_FILE = /^\.env(?:rc)?(?:[._-]|$)|\.env$/;
 const EXAMPLE = /(?:^|[._-])(?:example|sample|template|dist)(?:[._-]|$)/;
 const PRIVATE_KEY = /^id_(?:rsa|dsa|ecdsa|ed25519)(?:[_-][^.]*)?$|\.(?:pem|key|p8|p12|pfx|ppk|jks|keystore)$/;
-const TERRAFORM_STATE = /\.tfstate(?:\.backup)?$/;
+const TERRAFORM_STATE = /\.tfstate$/;
+/** The endings that editors, file managers and people give to a copy. */
+const BACKUP_ENDING = /(?:~|\.(?:bak|backup|old|orig|save)| copy(?: \d+)?)+$/;
 const CREDENTIAL_FILES = [
   '.npmrc',
   '.pypirc',
@@ -23,7 +25,12 @@ const CREDENTIAL_FOLDERS = ['.ssh', '.gnupg', '.aws', '.azure', '.kube'];
 /** Returns true if `path` usually has secrets. It is relative, with `/` between its parts. Only names decide. */
 export function isSecret(path: string, isFolder = false): boolean {
   // Some file systems ignore the case, and dots and spaces at the end of a name.
-  const names = path.split('/').map((name) => name.toLowerCase().replace(/[. ]+$/, ''));
+  const names = path.split('/').map((name) =>
+    name
+      .toLowerCase()
+      .replace(/[. ]+$/, '')
+      .replace(BACKUP_ENDING, ''),
+  );
   if (isInGit(path) || names.some((name) => CREDENTIAL_FOLDERS.includes(name))) return true;
   if (isFolder) return false;
   const name = names.at(-1) ?? '';

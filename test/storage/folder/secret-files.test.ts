@@ -14,13 +14,18 @@ import { TemporaryFolder } from '../../support/temporary-folder';
 
 const SECRET = [
   '.ENV.local',
+  '.env copy',
   '.envrc',
+  '.env~',
   '.npmrc',
+  '.npmrc.bak',
   '.ssh/config',
   'app/.env',
   'app/credentials.json',
   'id_ed25519',
+  'id_rsa.old',
   'prod.env',
+  'prod.env.orig',
   'terraform.tfstate',
   'tls/server.key',
 ];
