@@ -100,6 +100,11 @@ export class McpConnections {
       entry.lease.release(isFinished);
       this.rest(entry);
     }
+    if (!isFinished) return;
+    for (const entry of [...this.entries].filter(({ lease }) => lease.isReservedFor(holder))) {
+      entry.lease.endReservation(holder);
+      this.rest(entry);
+    }
   }
 
   /** Closes all connections. The next call opens a new one. */

@@ -52,6 +52,12 @@ export class SessionLease {
     if (!isFinished && this.holder !== undefined) this.unfinished = [...this.unfinished, this.holder];
     this.holder = undefined;
   }
+
+  /** Ends the reservation of a step that has finished without using the session again. */
+  endReservation({ root, step }: SessionHolder): void {
+    const index = this.unfinished.findIndex((one) => one.root === root && one.step === step);
+    if (index >= 0) this.unfinished = this.unfinished.slice(0, index);
+  }
 }
 
 /** The id of a delegate's step starts with that of its caller, at any depth. */

@@ -159,6 +159,13 @@ describe.each(['local', 'remote'])('the session of a %s server', (name) => {
     ]);
   });
 
+  test('passes to a later step if its step has waited, and has not used it since', async () => {
+    expect(await run(name, [['open cart, helper'], ['look']])).toEqual([
+      'open: cart (new), look: cart',
+      'look: cart',
+    ]);
+  });
+
   test('passes to later turns of its thread, and never to another thread', async () => {
     expect(await say(name, `${name}-ada`, 'open cart')).toBe('open: cart (new)');
     expect(await say(name, `${name}-bob`, 'look')).toBe('look: blank (new)');
