@@ -28,6 +28,6 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
   {
     check: 'runs',
     at: 'docs/guides/required-work.md:176: $ cadre run report',
-    changelog: 'An equal write does not run twice by itself',
+    changelog: 'An equal write runs twice only if a person agrees',
   },
 ];

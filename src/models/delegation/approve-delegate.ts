@@ -1,4 +1,4 @@
-/** Asks a person before a delegate or a task that has no `approval` of its own. The question is that of a tool. */
+/** Asks a person before a delegate or a task whose entry has no `approval`. The question is that of a tool. */
 import type { Terms } from '../gate/types';
 import type { RequestedCall } from '../loop/open-step';
 import { addRepeatNote, approveAfterUntrusted, approveCall } from '../tools/tool-approval';

@@ -1,4 +1,4 @@
-/** What the gate knows about a call, and what it can decide. All of it is plain data. */
+/** The facts that the gate gets about a call, and its verdicts. All of it is plain data. */
 import type { CallLimit } from '../../core/delegation/types';
 import type { BegunTool, EndedCall, ToolNames } from '../../storage/transcript/entries';
 import type { ToolRights } from '../tools/tool-types';

@@ -33,7 +33,7 @@ export const refuseAfterNo: Rule = (facts) => {
 };
 
 /**
- * A write that stands does not run again by itself. The first repeat gets the earlier result, unless that may be stale.
+ * A write that stands does not run again automatically. The first repeat gets the earlier result, unless that may be stale.
  * Otherwise a person decides.
  */
 export const guardEqualWrite: Rule = (facts) => {
