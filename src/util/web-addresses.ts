@@ -11,6 +11,8 @@ const ADDRESSES = [String.raw`[^\s"<>\x60\\]`, String.raw`[^\s"<>\x60\\'()[\]]`]
 const LINK =
   /\b(?:href|src)\s*=\s*(?:"([^"]{1,8192})"|'([^']{1,8192})'|([^\s"'>]{1,8192}))|\]\(([^\s()]{1,8192})/gi;
 
+const DEPTH_MAXIMUM = 600;
+
 /** Returns the address without its scheme and its fragment. Undefined unless it is an http or https address. */
 export function normalizeAddress(address: string, base?: string): string | undefined {
   if (!URL.canParse(address, base)) return undefined;
@@ -25,15 +27,22 @@ export function hashAddress(normalized: string): string {
 
 /** Returns the normalized addresses in `value`. The links of a page, `{ url, text }`, are resolved against its `url`. */
 export function findAddresses(value: unknown): string[] {
+  return findAtDepth(value, 0);
+}
+
+function findAtDepth(value: unknown, depth: number): string[] {
+  // A page chooses its nesting. An address that is not found only leads to a question.
+  if (depth > DEPTH_MAXIMUM) return [];
+  const findBelow = (inner: unknown): string[] => findAtDepth(inner, depth + 1);
   if (typeof value === 'string') {
     const json = /^[[{"]/.test(value) ? parseJson(value, undefined) : undefined;
-    return json === undefined ? findInText(value) : findAddresses(json);
+    return json === undefined ? findInText(value) : findBelow(json);
   }
-  if (Array.isArray(value)) return value.flatMap(findAddresses);
+  if (Array.isArray(value)) return value.flatMap(findBelow);
   if (!isRecord(value) || ArrayBuffer.isView(value)) return [];
   const { url, text } = value;
   const links = typeof url === 'string' && typeof text === 'string' ? findLinks(text, url) : [];
-  return [...Object.entries(value).flat().flatMap(findAddresses), ...links];
+  return [...Object.entries(value).flat().flatMap(findBelow), ...links];
 }
 
 function findInText(text: string): string[] {

@@ -61,17 +61,19 @@ test.each(batches.map((teams) => [teams[0]?.seed, teams.at(-1)?.seed, teams] as 
   TIME_LIMIT,
 );
 
-(CADRE_TEST_TEAM ? test.skip : test).each(
-  splitSeeds(readSeeds(rounds(30, 200)), WORK_TEAMS_PER_TEST).map(
-    (seeds) => [seeds[0], seeds.at(-1), seeds] as const,
-  ),
-)(
-  'the teams with failing and repeated writes of the seeds %i to %i keep the rules',
-  async (_first, _last, seeds) => {
-    expect(await reportViolations(seeds.map(drawWorkTeam))).toBe('');
-  },
-  TIME_LIMIT,
-);
+(CADRE_TEST_TEAM ? describe.skip : describe)('small teams', () => {
+  test.each(
+    splitSeeds(readSeeds(rounds(30, 200)), WORK_TEAMS_PER_TEST).map(
+      (seeds) => [seeds[0], seeds.at(-1), seeds] as const,
+    ),
+  )(
+    'the teams with failing and repeated writes of the seeds %i to %i keep the rules',
+    async (_first, _last, seeds) => {
+      expect(await reportViolations(seeds.map(drawWorkTeam))).toBe('');
+    },
+    TIME_LIMIT,
+  );
+});
 
 test('the default seeds reach every situation', () => {
   const counts = Object.entries(SITUATIONS).map(([name, holds]) => ({

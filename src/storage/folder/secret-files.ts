@@ -11,6 +11,7 @@ const TERRAFORM_STATE = /\.tfstate$/;
 const BACKUP_ENDING = /(?:~|\.(?:bak|backup|old|orig|save)| copy(?: \d+)?)+$/;
 const CREDENTIAL_FILES = [
   '.npmrc',
+  '.yarnrc.yml',
   '.pypirc',
   '.netrc',
   '_netrc',
@@ -19,6 +20,10 @@ const CREDENTIAL_FILES = [
   '.git-credentials',
   '.dev.vars',
   'credentials.json',
+  'service-account.json',
+  'secrets.json',
+  'secrets.yaml',
+  'secrets.yml',
 ];
 const CREDENTIAL_FOLDERS = ['.ssh', '.gnupg', '.aws', '.azure', '.kube'];
 

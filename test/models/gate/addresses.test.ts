@@ -205,3 +205,7 @@ test.each([
 ])('the text %s has the address %s', (text, address) => {
   expect(findAddresses(text)).toContain(address);
 });
+
+test('a page with very deep JSON has no addresses, and overflows no stack', () => {
+  expect(findAddresses(`${'['.repeat(20_000)}"https://example.org/a"${']'.repeat(20_000)}`)).toEqual([]);
+});

@@ -372,7 +372,6 @@ test.each([
   { allow: ['*.*.com'] },
   { allow: [''] },
   { allow: [3] },
-  { allowed: ['example.com'] },
   { allowPrivate: 'yes' },
   { maxBytes: 0 },
   { timeout: 'soon' },
@@ -383,4 +382,8 @@ test.each([
   { headers: { 'https://example.com/': {} } },
 ])('fetchTool rejects %j', (options) => {
   expect(() => fetchTool(options as unknown as FetchToolOptions)).toThrow(/of fetchTool to be/);
+});
+
+test('fetchTool rejects an unknown option', () => {
+  expect(() => fetchTool({ allowed: ['example.com'] } as never)).toThrow('`allowed` is not an option');
 });

@@ -19,6 +19,8 @@ const SECRET = [
   '.env~',
   '.npmrc',
   '.npmrc.bak',
+  'deploy/service-account.json',
+  'config/secrets.yml',
   '.ssh/config',
   'app/.env',
   'app/credentials.json',
