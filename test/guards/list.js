@@ -1782,7 +1782,7 @@ const EFFECTS = [
   {
     title: 'a completed task keeps the effect of a tool whose result is too deep',
     file: 'src/models/tools/tool-output.ts',
-    text: 'return { error: RESULT_TOO_DEEP };',
+    text: "return { output: null, modelOutput: { type: 'text', value: RESULT_TOO_DEEP } };",
     replacement: 'throw new Error(RESULT_TOO_DEEP);',
     test: {
       file: 'test/models/tools/deep-results.test.ts',

@@ -1,7 +1,7 @@
 /** The limit on the nesting of a tool's result. Deeper values overflow the stack, or stall the code that stores them. */
 const RESULT_MAXIMUM_DEPTH = 500;
 
-/** The error that the model reads instead of the result. */
+/** The text that the model reads instead of the result. */
 export const RESULT_TOO_DEEP = `The tool has run, but its result is nested too deeply. The limit is ${RESULT_MAXIMUM_DEPTH} levels of lists and objects.`;
 
 /** Unlike `isDeeperThan`, this accepts what a tool may return: cycles, bytes and objects with `toJSON`. */

@@ -20,14 +20,15 @@ export class ReadyRecord {
 
 /**
  * Never throws for a result that is nested too deeply, or for an error of `toModelOutput`. The tool has run, so it
- * needs its record. If its step failed, even a task that completes would undo the call.
+ * needs its record. As a failure, the call would be undone or repeated.
  */
 export async function recordOutput(
   tool: AiTool,
   call: { readonly toolCallId: string; readonly input: unknown; readonly output: unknown },
 ): Promise<RecordedOutput> {
   if (call.output instanceof ReadyRecord) return call.output.record;
-  if (isResultTooDeep(call.output)) return { error: RESULT_TOO_DEEP };
+  if (isResultTooDeep(call.output))
+    return { output: null, modelOutput: { type: 'text', value: RESULT_TOO_DEEP } };
   if (RETURNS_JSON in tool) return { output: copyData(call.output) ?? null };
   const { output, isExact } = copyOutput(call.output);
   if (tool.toModelOutput === undefined) return { output };

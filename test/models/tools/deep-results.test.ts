@@ -19,7 +19,8 @@ test("a tool's result has at most 500 levels", async () => {
   expect(JSON.stringify((await record(JSON.parse(nest(500)))).output)).toBe(nest(500));
   for (const levels of [501, 100_000])
     expect(await record(JSON.parse(nest(levels)))).toEqual({
-      error: expect.stringMatching(/has run.*500 levels/) as string,
+      output: null,
+      modelOutput: { type: 'text', value: expect.stringMatching(/has run.*500 levels/) as string },
     });
 });
 

@@ -48,9 +48,9 @@ test('the text of a file is untrusted, and the write tool does not run after it'
 });
 
 test('the model gets an error for a forbidden path, and continues', async () => {
-  const [file, page, list] = await told(
-    { name: 'readFile', input: { path: '../secret.md' } },
+  const [page, file, list] = await told(
     { name: 'fetch', input: { url: 'http://127.0.0.1:9/' } },
+    { name: 'readFile', input: { path: '../secret.md' } },
     { name: 'listFiles', input: {} },
   );
   expect(file).toContain('it contains ".."');

@@ -114,13 +114,13 @@ test('the model gets a refusal with its note, which is not untrusted text', asyn
   expect(paid).toEqual([5]);
 });
 
-describe.each(['write', 'read'] as const)('equal calls of a %s tool each need an approval', (effect) => {
+describe.each(['write', 'read'] as const)('a yes applies to one call of a repeatable %s tool', (effect) => {
   test.each([
     ['in a row', [[pay(40)], [pay(40)], [pay(40)]]],
     ['in one answer', [[pay(40), pay(40), pay(40)]]],
   ])('%s', async (_how, turns) => {
-    await complete(payer({ approval: true, effect }), turns, ['yes', 'no', 'no']);
-    expect(paid).toEqual([40]);
+    await complete(payer({ approval: true, effect, repeatable: true }), turns, ['yes', 'yes', 'no']);
+    expect(paid).toEqual([40, 40]);
   });
 });
 
@@ -146,7 +146,7 @@ describe('two calls with the same id each show their own input', () => {
     ['after untrusted text from a caller', false],
   ])('%s', async (_when, approval) => {
     const run = ({ usd }: Payment): number => paid.push(usd);
-    const tools = { pay: { description: 'Pays', input, approval, run } };
+    const tools = { pay: { description: 'Pays', input, approval, run, onFailure: 'return' as const } };
     const inner = modelAgent({ ...COMMON, model: lenient, instructions: 'Pay.', tools });
     const who: AnyAgent = {
       ...inner,
@@ -167,6 +167,7 @@ describe('two calls with the same id each show their own input', () => {
 });
 
 test('a question does not interrupt a parallel call that needs no approval', async () => {
+  // Only reads and the writes of an agent with `parallelWrites` overlap.
   const gates = new Gates();
   const approval = async ({ usd }: Payment): Promise<boolean> => {
     if (usd > 10) await gates.pass('paying');
@@ -179,7 +180,7 @@ test('a question does not interrupt a parallel call that needs no approval', asy
     for (let turn = 0; turn < 30; turn += 1) await artifacts.record(`turn-${turn}`, Buffer.from('x'));
     signal.throwIfAborted();
   };
-  await complete(payer({ approval, run }), [[pay(40), pay(5)]], ['yes']);
+  await complete(payer({ approval, run, effect: 'read' }), [[pay(5), pay(40)]], ['yes']);
   expect(paid).toEqual([5, 40]);
 });
 

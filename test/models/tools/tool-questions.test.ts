@@ -68,13 +68,13 @@ async function complete(who: AnyAgent, turns: string[][], replies: string[]): Pr
 }
 
 test('a repeated call asks again', async () => {
-  await complete(payer(), [['ada'], ['ada'], ['ada']], ['yes', 'no', 'no']);
+  await complete(payer({}, { repeatable: true }), [['ada'], ['ada'], ['ada']], ['yes', 'no', 'no']);
   expect(paid).toEqual(['ada']);
   expect(Object.keys(answers)).toEqual(['1.approve', '1-2.approve', '1-3.approve']);
 });
 
-test('concurrent calls each ask', async () => {
-  await complete(payer(), [['ada', 'ada', 'ada']], ['yes', 'no', 'yes']);
+test('the calls of one answer each ask', async () => {
+  await complete(payer({}, { repeatable: true }), [['ada', 'ada', 'ada']], ['yes', 'no', 'yes']);
   expect(paid).toEqual(['ada', 'ada']);
 });
 
@@ -109,6 +109,6 @@ test('a question does not interrupt a concurrent call that was approved', async 
     await setImmediate();
     signal.throwIfAborted();
   };
-  await complete(payer({}, { run }), [['ada', 'bob']], ['yes']);
+  await complete(payer({}, { run, effect: 'read' }), [['ada', 'bob']], ['yes']);
   expect(paid).toEqual(['ada', 'bob']);
 });

@@ -49,7 +49,12 @@ test('it gets the input that its schema has made', async () => {
 test('`writeFile` replaces its own text, and refuses a file that a person has changed', async () => {
   const file = folder.write('note.txt', 'old');
   const files = fileTools({ root: folder.path, write: true });
-  const writeFile = { ...files.writeFile, allowWritesAfterUntrusted: true, compensate };
+  const writeFile = {
+    ...files.writeFile,
+    allowWritesAfterUntrusted: true,
+    onFailure: 'return' as const,
+    compensate,
+  };
   const write = (text: string) => calling('writeFile', { path: 'note.txt', text });
   const script = inOrder(
     calling('readFile', { path: 'note.txt' }),

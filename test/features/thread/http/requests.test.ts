@@ -127,7 +127,7 @@ test('onError names the team if no worker answers', async () => {
     thread: () => ({
       findWaitingTurn: () => Promise.resolve(),
       submit,
-      readOwner: () => Promise.resolve(),
+      checkSender: () => Promise.resolve({}),
       readIdleQueue: () => Promise.resolve(),
     }),
   };
