@@ -1697,6 +1697,16 @@ const EFFECTS = [
     test: { file: 'test/models/gate/writes.test.ts', title: 'keeps its idempotency key' },
   },
   {
+    title: 'a second try keeps its key after a handoff',
+    file: 'src/models/gate/call-history.ts',
+    text: '...handed, ...this.source.handedFailures,',
+    replacement: '...handed,',
+    test: {
+      file: 'test/models/gate/sloppy-models.test.ts',
+      title: 'a second try by %s keeps the idempotency key',
+    },
+  },
+  {
     title: 'no call overtakes a write of its answer',
     file: 'src/models/gate/call-history.ts',
     text: 'this.source.parallelWrites !== true',

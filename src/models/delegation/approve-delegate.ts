@@ -1,5 +1,6 @@
 /** Asks a person before a delegate or a task whose entry has no `approval`. The question is that of a tool. */
 import type { Terms } from '../gate/types';
+import type { NotedCall } from '../loop/call-log';
 import type { RequestedCall } from '../loop/open-step';
 import { addRepeatNote, approveAfterUntrusted, approveCall } from '../tools/tool-approval';
 import type { ToolRun } from '../tools/tool-run';
@@ -9,7 +10,12 @@ import { classifyCall } from '../../core/delegation/classify-call';
 import type { Decision } from '../../core/event-log/decision';
 
 /** Throws the error for the model unless the person says yes. The terms of an earlier attempt replace `terms`. */
-export async function approveDelegate(run: ToolRun, requested: RequestedCall, terms: Terms): Promise<void> {
+export async function approveDelegate(
+  run: ToolRun,
+  call: NotedCall,
+  requested: RequestedCall,
+  terms: Terms,
+): Promise<void> {
   const { toolName: tool, toolCallId } = requested.call;
   const { cause, repeats } = await recordTerms(run, requested, terms);
   const number = run.countCallsUpTo(requested);
@@ -30,7 +36,7 @@ export async function approveDelegate(run: ToolRun, requested: RequestedCall, te
   });
   if (refusal === undefined) return;
   for (const decision of decisions) run.context.decide(decision);
-  run.log.noteOutcome(toolCallId, classifyCall({ result: { refusal, decisions } }));
+  run.log.noteOutcome(call, classifyCall({ result: { refusal, decisions } }));
   run.noteIncomplete({ name: tool, requested, reason: refusal, mayHaveEffect: false, isRefused: true });
   throw new Error(refusal);
 }

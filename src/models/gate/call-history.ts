@@ -19,6 +19,8 @@ import { hashInput } from './writes';
 export interface HistorySource {
   readonly transcript: { readonly messages: readonly ModelMessage[]; readonly state: LoopState };
   readonly replacedWrites: readonly ReplacedWrite[];
+  /** The failed calls that a handoff has passed on, with the keys for their second tries. */
+  readonly handedFailures: readonly EarlierCall[];
   /** The agent's option. */
   readonly parallelWrites?: boolean | undefined;
   /** Returns undefined for an undeclared tool. */
@@ -115,19 +117,20 @@ export class CallHistory {
   private listEnded(): EarlierCall[] {
     const { attempt, agent, log, workspace } = this.tools;
     const handed = (attempt.handedWrites ?? []).map(parseHandedCall).map(
-      ({ name, input, isRefused, isUnanswered, agent: caller }): EarlierCall => ({
+      ({ name, input, isRefused, isUnanswered, hasOpenWork, agent: caller }): EarlierCall => ({
         name,
         input,
         isWrite: true,
         ...(isRefused ? { outcome: 'refused', isDenied: true } : { outcome: 'done' }),
         ...(isUnanswered && { outcome: 'failed', isUnanswered }),
+        ...(hasOpenWork && { hasOpenWork }),
         ...omitUndefined({
           workspace: workspace?.version.artifact,
           isOfOtherAgent: caller !== agent || undefined,
         }),
       }),
     );
-    return [...handed, ...log.calls.map((call) => this.complete(call))];
+    return [...handed, ...this.source.handedFailures, ...log.calls.map((call) => this.complete(call))];
   }
 
   /** Later attempts do not get the result of a step, so it comes from the text that the model has read. */

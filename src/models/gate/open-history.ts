@@ -2,9 +2,11 @@ import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { ReplacedWrite } from '../../core/thread/replaced-write';
 import { TurnRecords } from '../../storage/thread/thread-store';
 import type { PartSetup } from '../part-setup';
+import { readHandedWork } from '../rules/handed-work';
 import type { AgentTools } from '../tools/agent-tools';
 import { CallHistory, type HistorySource } from './call-history';
-import { countsAsWrite } from './writes';
+import type { EarlierCall } from './types';
+import { countsAsWrite, isToolCallKey } from './writes';
 
 /** Returns the history by which the gate judges the calls of a model agent. */
 export async function openHistory<Input, Output>(
@@ -29,8 +31,22 @@ export async function openHistory<Input, Output>(
   return new CallHistory(tools, {
     transcript,
     replacedWrites,
+    handedFailures: await readHandedFailures(setup),
     describe,
     parallelWrites: definition.parallelWrites,
+  });
+}
+
+async function readHandedFailures<Input, Output>({
+  agent,
+  context,
+}: Pick<PartSetup<Input, Output>, 'agent' | 'context'>): Promise<EarlierCall[]> {
+  const { calls } = await readHandedWork(context);
+  return calls.flatMap(({ name, input, key }): EarlierCall[] => {
+    if (name === undefined || key === undefined) return [];
+    // A tool of one agent may have the name of another agent's delegate.
+    const isOfSameKind = isToolCallKey(key) !== agent.delegates.has(name);
+    return isOfSameKind ? [{ name, input, key, outcome: 'failed', isWrite: true }] : [];
   });
 }
 

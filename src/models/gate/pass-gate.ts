@@ -1,6 +1,7 @@
 /** Connects the pure gate to a conversation: collects the facts that all calls have, and counts or logs the verdict. */
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { wording } from '../../util/wording';
+import type { NotedCall } from '../loop/call-log';
 import type { RequestedCall } from '../loop/open-step';
 import type { ToolRun } from '../tools/tool-run';
 import { decideCall } from './gate';
@@ -31,14 +32,10 @@ export function passGate(tools: ToolRun, { requested, reusedKey, ...call }: Gate
 }
 
 /** Logs that a call does not run. Returns the error for the model. */
-export function refuseCall(
-  tools: ToolRun,
-  { toolCallId }: { readonly toolCallId: string },
-  { reason, rationale, message }: Refusal,
-): Error {
+export function refuseCall(tools: ToolRun, call: NotedCall, { reason, rationale, message }: Refusal): Error {
   const isDenied = reason === 'no' || reason === 'earlierNo' || undefined;
   const isSkipped = reason === 'earlierNo' || reason === 'earlierFailure' || undefined;
-  tools.log.note(toolCallId, { outcome: 'refused', ...omitUndefined({ isDenied, isSkipped }) });
+  tools.log.note(call, { outcome: 'refused', ...omitUndefined({ isDenied, isSkipped }) });
   tools.isTaskFull ||= reason === 'size';
   tools.context.decide({ type: 'toolRefused', rationale });
   return new Error(wording(message, { refusedBy: reason }));

@@ -34,3 +34,8 @@ export function identifyStepCall(agent: string, input: unknown): string {
 export function makeToolCallKey(action: string, id: string): string {
   return `${action}/tool-${id}`;
 }
+
+/** Returns false for the key of a delegate's failed call, which is the id of its step. */
+export function isToolCallKey(key: string): boolean {
+  return key.includes('/tool-');
+}

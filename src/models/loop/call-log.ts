@@ -6,18 +6,32 @@ import type { CallRecord } from '../../core/delegation/types';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
 import { hashInput } from '../gate/writes';
-import type { RequestedCall } from './open-step';
 
 /** The facts about a call that its result for the model does not show. */
 export type CallFacts = Partial<Omit<EndedCall, 'name' | 'input' | 'answer'>>;
 
 type JudgedFacts = CallFacts & Pick<EndedCall, 'outcome'>;
 
+/** A call of the open answer. Some servers give several calls one id, so the object of its input identifies it too. */
+export interface NotedCall {
+  readonly toolCallId: string;
+  readonly input: unknown;
+}
+
+interface StartedCall extends NotedCall {
+  readonly name: string;
+  /** Hash of the input before the call, because a tool may change that object. */
+  readonly hash: string;
+  facts: CallFacts;
+}
+
 export interface JudgedResult {
   readonly result: ToolResultPart;
   /** Absent for an undeclared tool. */
   readonly name: string | undefined;
   readonly facts: JudgedFacts;
+  /** Absent if the call is invalid, or if the provider has run it. */
+  readonly started: StartedCall | undefined;
 }
 
 /** A call of the latest answer, with the values that its entry does not keep. */
@@ -38,13 +52,16 @@ export class CallLog {
   readonly calls: EndedCall[] = [];
   /** The calls that {@link add} has added last. */
   latest: LoggedCall[] = [];
-  /** The facts about the calls of the open answer, by the provider's id. */
-  private readonly facts = new Map<string, CallFacts>();
-  /** The calls of the open answer that have ended. Some servers give several calls one id, so each has a copy of its facts. */
-  private readonly closed: { toolCallId: string; toolName: string; facts: JudgedFacts }[] = [];
+  /** The valid calls of the open answer, in their order. */
+  private started: StartedCall[] = [];
 
-  note(toolCallId: string, facts: CallFacts): void {
-    this.facts.set(toolCallId, { ...this.facts.get(toolCallId), ...facts });
+  begin({ toolCallId, input }: NotedCall, name: string): void {
+    this.started.push({ toolCallId, name, input, hash: hashInput(input), facts: {} });
+  }
+
+  note(call: NotedCall, facts: CallFacts): void {
+    const started = this.findStarted(call);
+    if (started !== undefined) started.facts = { ...started.facts, ...facts };
   }
 
   /** Adds facts to one of the {@link latest} calls. */
@@ -53,14 +70,14 @@ export class CallLog {
   }
 
   /** Notes the end of a call that has run as a step: a delegate, or a tool with `compensate`. */
-  noteStep(requested: RequestedCall | undefined, record: CallRecord | undefined): void {
-    if (requested === undefined || record?.result === undefined) return;
+  noteStep(call: NotedCall, record: CallRecord | undefined): void {
+    if (record?.result === undefined) return;
     const { result, account, reports, noEffect, refused, warnings, hasOpenWork } = record;
     // A call has an account if anything in it has failed or was replaced.
     const leavesWork = account === undefined ? undefined : account.stays.length + account.unknown.length > 0;
     const hasNoWrite = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
     const isIdle = 'output' in result && hasNoWrite;
-    this.note(requested.call.toolCallId, {
+    this.note(call, {
       hasRun: true,
       ...(refused && { outcome: 'refused', isDenied: true }),
       ...('failure' in result && leavesWork && { lasting: true }),
@@ -70,57 +87,53 @@ export class CallLog {
   }
 
   /** Notes the outcome of a call that has not run as a step. */
-  noteOutcome(toolCallId: string, outcome: CallOutcome): void {
-    if (outcome.kind === 'threw') this.note(toolCallId, { lasting: true });
+  noteOutcome(call: NotedCall, outcome: CallOutcome): void {
+    if (outcome.kind === 'threw') this.note(call, { lasting: true });
     if (outcome.kind !== 'refused') return;
-    this.note(toolCallId, {
+    this.note(call, {
       outcome: 'refused',
       ...(outcome.by === 'person' && { isDenied: true }),
       ...(outcome.by === 'time' && { isExpired: true }),
     });
   }
 
-  /** Must run before and after a call that runs alone, so that it shares no facts with another call that has its id. */
-  forget(toolCallId: string): void {
-    this.facts.delete(toolCallId);
+  /** Returns the facts about a call of the open answer that has ended, and the hash of its input. */
+  readEnding(call: NotedCall, isDone: boolean): JudgedFacts & Pick<EndedCall, 'input'> {
+    const started = this.findStarted(call);
+    return { input: started?.hash ?? hashInput(call.input), ...addOutcome(started?.facts, isDone) };
   }
 
-  /** Notes that a call of the open answer has ended, and returns its facts. */
-  close(toolCallId: string, toolName: string, isDone: boolean): JudgedFacts {
-    const facts = this.readFacts(toolCallId, isDone);
-    this.closed.push({ toolCallId, toolName, facts });
-    return facts;
-  }
-
-  /** Returns the facts about the call that has this result. Call it once for each result. */
-  judge({ toolCallId, toolName, output }: ToolResultPart): JudgedFacts {
-    if (output.type === 'execution-denied') return { outcome: 'refused' };
+  /** Returns the call that has this result, and its facts. Call it once for each result. `later`: the results after it. */
+  judge(
+    { toolCallId, toolName, output }: ToolResultPart,
+    later: readonly ToolResultPart[],
+  ): Pick<JudgedResult, 'facts' | 'started'> {
+    if (output.type === 'execution-denied') return { facts: { outcome: 'refused' }, started: undefined };
+    const valid = this.started.filter((call) => call.toolCallId === toolCallId && call.name === toolName);
+    const alike = later.filter((result) => result.toolCallId === toolCallId && result.toolName === toolName);
+    // Among the results with one id, those of invalid calls come first.
+    const started = valid.length > alike.length ? valid[0] : undefined;
+    this.started = this.started.filter((call) => call !== started);
     const isDone = output.type !== 'error-text' && output.type !== 'error-json';
-    const index = this.closed.findIndex(
-      (call) =>
-        call.toolCallId === toolCallId &&
-        call.toolName === toolName &&
-        isDone === (call.facts.outcome === 'done'),
-    );
-    const [call] = index < 0 ? [] : this.closed.splice(index, 1);
-    return call?.facts ?? this.readFacts(toolCallId, isDone);
+    return { facts: addOutcome(started?.facts, isDone), started };
   }
 
-  private readFacts(toolCallId: string, isDone: boolean): JudgedFacts {
-    const { isDenied, isSkipped, ...facts } = this.facts.get(toolCallId) ?? {};
-    // A parallel call may have the same id.
-    if (isDone) return { ...facts, outcome: 'done' };
-    return { outcome: 'failed', ...facts, ...omitUndefined({ isDenied, isSkipped }) };
+  private findStarted({ toolCallId, input }: NotedCall): StartedCall | undefined {
+    const withId = this.started.filter((call) => call.toolCallId === toolCallId);
+    return withId.findLast((call) => call.input === input) ?? withId.at(-1);
   }
 
-  /** Returns the latest calls that have written, or that a person has refused, for a handoff. */
-  listForHandoff(isWrite: (name: string) => boolean): string[] {
-    const handed = this.calls.flatMap((call) => {
-      const { name, input, outcome, isIdle, isRepeat, isDenied, isSkipped, isUnanswered } = call;
-      const isRefused = isDenied === true && !isSkipped;
+  /**
+   * Returns the latest calls that have written, or that a person has refused, for a handoff. `messageAt`: the number of
+   * calls before a person's latest message, which ends their refusals.
+   */
+  listForHandoff(isWrite: (name: string) => boolean, messageAt = 0): string[] {
+    const handed = this.calls.flatMap((call, index) => {
+      const { name, input, outcome, isIdle, isRepeat, isDenied, isSkipped, isUnanswered, hasOpenWork } = call;
+      const isRefused = isDenied === true && !isSkipped && index >= messageAt;
       const hasWritten = name !== undefined && isWrite(name) && outcome === 'done' && !isIdle && !isRepeat;
       return name !== undefined && (isRefused || hasWritten || isUnanswered)
-        ? [formatHandedCall({ name, input, isRefused, isUnanswered })]
+        ? [formatHandedCall({ name, input, isRefused, isUnanswered, hasOpenWork })]
         : [];
     });
     return handed.slice(-CALLS_PER_HANDOFF);
@@ -136,16 +149,16 @@ export class CallLog {
     const answer = this.calls.length;
     this.latest = [];
     const misspelled = this.calls.filter(({ name }) => name === undefined);
-    for (const { result, name, facts } of results) {
+    for (const { result, name, facts, started } of results) {
       const { outcome } = facts;
-      const index = inputs.findIndex(({ toolCallId }) => toolCallId === result.toolCallId);
-      // Some servers give several calls one id, so each input is used once.
-      const [call] = index < 0 ? [] : inputs.splice(index, 1);
+      // The messages of the AI SDK show all calls with one id as the first of them.
+      const call = inputs.find(({ toolCallId }) => toolCallId === result.toolCallId);
+      const input = started?.hash ?? hashInput(call?.input);
       const onlyReads = name !== undefined && !matters(name);
       if (onlyReads && facts.isDenied) {
         this.calls.push({
           name,
-          input: hashInput(call?.input),
+          input,
           outcome,
           answer,
           isDenied: true,
@@ -155,7 +168,6 @@ export class CallLog {
       }
       // Any other read counts only if it corrects a misspelled name.
       if (onlyReads && (outcome !== 'done' || misspelled.length === 0)) continue;
-      const input = hashInput(call?.input);
       if (onlyReads && !misspelled.some((one) => one.input === input)) continue;
       const ended: EndedCall = {
         ...omitUndefined({ name }),
@@ -167,11 +179,16 @@ export class CallLog {
       this.calls.push(ended);
       const isOfProvider = call?.providerExecuted === true;
       const { toolName, output } = result;
-      this.latest.push({ call: ended, toolName, input: call?.input, output, isOfProvider });
+      this.latest.push({ call: ended, toolName, input: (started ?? call)?.input, output, isOfProvider });
     }
-    this.facts.clear();
-    this.closed.length = 0;
+    this.started = [];
   }
+}
+
+function addOutcome(noted: CallFacts | undefined, isDone: boolean): JudgedFacts {
+  const { isDenied, isSkipped, ...facts } = noted ?? {};
+  if (isDone) return { ...facts, outcome: 'done' };
+  return { outcome: 'failed', ...facts, ...omitUndefined({ isDenied, isSkipped }) };
 }
 
 function listInputs(messages: readonly ModelMessage[]): ToolCallPart[] {

@@ -18,10 +18,10 @@ export function countCalls(
   const { tools, delegation, parts } = conversation;
   const { state, hasUncountedCalls } = conversation.transcript;
   if (hasUncountedCalls) state.hasUncountedCalls = true;
-  const results = messages.flatMap(listResults).map((result): JudgedResult => {
+  const results = messages.flatMap(listResults).map((result, index, all): JudgedResult => {
     const { toolName } = result;
     const isNamed = declared.includes(toolName) && PLAIN_NAME.test(toolName);
-    return { result, name: isNamed ? toolName : undefined, facts: tools.log.judge(result) };
+    return { result, name: isNamed ? toolName : undefined, ...tools.log.judge(result, all.slice(index + 1)) };
   });
   const counts = results.map(
     ({ name, facts }): CallCount => ({ ...omitUndefined({ name }), [facts.outcome]: 1 }),

@@ -35,8 +35,12 @@ export function wasCompleted(
   if (name === undefined) return later.some((one) => one.input === input);
   if (!isInvalid(call)) return done.some((one) => one.name === name && one.input === input);
   // The same input can never complete, so each invalid call of the answer needs any later one.
-  const alike = failed.filter((one) => one.name === name && one.answer === answer && isInvalid(one));
-  return later.filter((one) => one.name === name).length >= alike.length;
+  const ofAnswer = [...failed, ...done].filter((one) => one.name === name && one.answer === answer);
+  const alike = ofAnswer.filter(isInvalid);
+  // A call that the answer already had, such as a skipped one, is no correction.
+  const isNew = (one: EndedCall): boolean =>
+    !ofAnswer.some((old) => !isInvalid(old) && old.input === one.input);
+  return later.filter((one) => one.name === name && isNew(one)).length >= alike.length;
 }
 
 /** Returns true if the schema has refused the call's input. */

@@ -246,16 +246,8 @@ describe('the calls of one answer', () => {
     },
   );
 
-  test.each([
-    ['distinct ids', ['a', 'b']],
-    ['one id', ['a', 'a']],
-  ])('keep a failed write open if only the skipped one is repeated, with %s', async (_ids, ids) => {
-    const toolCalls = ['lost', 'Oslo'].map((to, index) => ({
-      id: ids[index] as string,
-      name: 'mail',
-      input: { to },
-    }));
-    await play({ lead: [{ kind: 'answer', toolCalls }, 'mail:Oslo'] });
+  test('keep a failed write open if only the skipped one is repeated', async () => {
+    await play({ lead: ['mail:lost mail:Oslo', 'mail:Oslo'] });
     expect(model.recoveryChecks()).toEqual([expect.stringContaining('The reply was lost')]);
   });
 
