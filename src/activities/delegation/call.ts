@@ -44,6 +44,7 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly tallies?: readonly CallTally[];
   readonly writes?: readonly string[];
   readonly firstTry?: string;
+  readonly followsWrite?: true;
   readonly followsWork?: true;
   readonly isAnswer?: true;
   readonly showsActivity?: true;

@@ -24,6 +24,8 @@ export interface WorkReport {
   readonly silent?: true;
   /** Present if the work is unfinished. Such a step completes only in a chat turn, or if a model has called it. */
   readonly unfinished?: true;
+  /** @internal Present with `unfinished` if a write has completed. */
+  readonly partlyDone?: true;
   /** In the order of their first calls. */
   readonly calls: readonly CallCount[];
   /** Present if an earlier release began the conversation. The counts lack its calls. */

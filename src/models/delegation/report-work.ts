@@ -33,7 +33,7 @@ export class DelegateEnding implements AnswerEnding {
 /** Adds the ending of a conversation to its attempt, unless it is clean. `matters`: true for a write tool or a delegate. */
 export function reportWork(
   attempt: AttemptState,
-  { calls = [], cutOff, hasUncountedCalls, isUnfinished }: LoopState,
+  { calls = [], cutOff, hasUncountedCalls, isUnfinished, isPartlyDone }: LoopState,
   isSilent: boolean,
   matters: (tool: string) => boolean,
 ): void {
@@ -51,6 +51,7 @@ export function reportWork(
       cutOff: isSilent && cutOff === 'repairs' ? undefined : cutOff,
       partial: hasUncountedCalls,
       unfinished: isUnfinished,
+      partlyDone: isUnfinished && isPartlyDone,
     }),
     ...(isSilent && { silent: true }),
     calls: limitCounts(addCounts(before?.calls ?? [], calls)),

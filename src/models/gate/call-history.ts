@@ -14,7 +14,7 @@ import type { AttemptState } from '../../activities/attempt/attempt-state';
 import type { CallLog } from '../loop/call-log';
 import type { RecordedOutput, ToolWorkspace } from '../tools/tool-types';
 import type { EarlierCall, History } from './types';
-import { hashInput } from './writes';
+import { hashInput, isCompletedWrite } from './writes';
 
 export interface HistorySource {
   readonly transcript: { readonly messages: readonly ModelMessage[]; readonly state: LoopState };
@@ -66,6 +66,12 @@ export class CallHistory {
     return this.isWrite(name) && (this.source.replacedWrites.length > 0 || this.listEnded().some(isDone));
   }
 
+  /** Returns true if a write of this turn has made the results of the replaced turns stale. A delegate cannot see that write. */
+  hasOutdatedReplaced({ calls }: History): boolean {
+    const { length } = this.source.replacedWrites;
+    return length > 0 && calls.slice(length).some(isCompletedWrite);
+  }
+
   read({ name, input, identity }: ComparedCall, waited: readonly EarlierCall[]): History {
     const hash = hashInput(input);
     const workspace = this.tools.workspace?.version.artifact;
@@ -81,7 +87,10 @@ export class CallHistory {
         }),
       }),
     );
-    const earlier = [...replaced, ...this.listEnded()];
+    const ofCaller: EarlierCall[] = this.tools.attempt.followsWrite
+      ? [{ input: '', outcome: 'done', isWrite: true }]
+      : [];
+    const earlier = [...replaced, ...ofCaller, ...this.listEnded()];
     const { messageAt } = this.source.transcript.state;
     return {
       isWrite: this.isWrite(name),

@@ -49,7 +49,7 @@ export const guardEqualWrite: Rule = (facts) => {
     .slice(history.calls.indexOf(last) + 1)
     .some((call) => isCompletedWrite(call) || call.isUnanswered);
   const isStale = hasChanged || last.workspace !== history.workspace;
-  if (!isStale && !last.isRepeat && !last.isOfOtherAgent && !last.isUncertain)
+  if (!isStale && !last.isRepeat && !last.isOfOtherAgent && !last.isUncertain && !last.isPartlyDone)
     return { kind: 'reuse', reason: 'repeat' };
   return { kind: 'ask', reason: 'repeat', terms: { asks: 'always', repeats: true } };
 };
@@ -66,6 +66,6 @@ export function isEqual(call: EarlierCall, { name, history }: Pick<GateFacts, 'n
   return call.name === name && call.input === history?.input;
 }
 
-function mayBeInEffect({ outcome, isIdle, hasOpenWork, isUncertain }: EarlierCall): boolean {
-  return isUncertain === true || (outcome === 'done' && !isIdle && !hasOpenWork);
+function mayBeInEffect({ outcome, isIdle, hasOpenWork, isUncertain, isPartlyDone }: EarlierCall): boolean {
+  return isUncertain === true || isPartlyDone === true || (outcome === 'done' && !isIdle && !hasOpenWork);
 }

@@ -82,6 +82,7 @@ export class CallLog {
       ...(refused && { outcome: 'refused', isDenied: true }),
       ...('failure' in result && leavesWork && { lasting: true }),
       ...(isIdle && { isIdle }),
+      ...(hasOpenWork && reports?.listed.some(({ partlyDone }) => partlyDone) && { isPartlyDone: true }),
       ...omitUndefined({ warnings, hasOpenWork }),
     });
   }

@@ -61,7 +61,7 @@ class FinalCheck implements AgentPart {
   ): Promise<UnfinishedWork | undefined> {
     if ('problem' in reading) return undefined;
     const shortfall = await this.findShortfall(conversation, ask, this.findCutOff(conversation));
-    if (shortfall === undefined || reportInsteadOfFailing(conversation)) return undefined;
+    if (shortfall === undefined || this.reportInsteadOfFailing(conversation)) return undefined;
     // The conversation continues only after a person's retry, which gives the model new steps.
     conversation.transcript.state.cutOff = undefined;
     return describeUnfinished(shortfall, text);
@@ -82,7 +82,7 @@ class FinalCheck implements AgentPart {
     const excerpt = { input: oneLine(next.description, OUTPUT_LENGTH), result: oneLine(text, OUTPUT_LENGTH) };
     const later = isReadOnly(next) ? [] : [{ ...handoff, answer: Infinity, excerpt }];
     const shortfall = await this.findShortfall(conversation, ask, undefined, later);
-    if (shortfall !== undefined && !reportInsteadOfFailing(conversation))
+    if (shortfall !== undefined && !this.reportInsteadOfFailing(conversation))
       throw makeIncompleteError(shortfall, text);
   }
 
@@ -136,11 +136,22 @@ class FinalCheck implements AgentPart {
     if (cutOff === 'repairs' && repairs >= REPAIRS_MAXIMUM) return undefined;
     const hasWritten = conversation.tools.log.calls
       .slice(uncheckedCalls)
-      .some(
-        ({ name, outcome, isIdle }) =>
-          outcome === 'done' && !isIdle && (name === undefined || this.kinds.writesOutside(name)),
-      );
+      .some((call) => this.hasWrittenOutside(call));
     return hasWritten ? cutOff : undefined;
+  }
+
+  /** Returns true, and marks the step's report, if a user or a calling model decides what happens next. */
+  private reportInsteadOfFailing({ attempt, context, transcript, tools }: Conversation): boolean {
+    if (attempt.isReadByModel !== true && turnOfTask(context.task) === undefined) return false;
+    const isPartlyDone = tools.log.calls.some(
+      (call) => this.hasWrittenOutside(call) && (!call.hasOpenWork || call.isPartlyDone),
+    );
+    Object.assign(transcript.state, { isUnfinished: true, isPartlyDone: isPartlyDone || undefined });
+    return true;
+  }
+
+  private hasWrittenOutside({ name, outcome, isIdle }: EndedCall): boolean {
+    return outcome === 'done' && !isIdle && (name === undefined || this.kinds.writesOutside(name));
   }
 
   private delegateOf({ name }: EndedCall): ReturnType<Delegates['get']> {
@@ -151,11 +162,4 @@ class FinalCheck implements AgentPart {
 /** Returns false if 0.7.0 or an earlier release has requested the latest answer. Such an answer keeps its terms. */
 function hasCurrentTerms({ transcript, tools }: Conversation): boolean {
   return transcript.state.checksWork === true && !tools.isImporting;
-}
-
-/** Returns true, and marks the step's report, if a user or a calling model decides what happens next. */
-function reportInsteadOfFailing({ attempt, context, transcript }: Conversation): boolean {
-  if (attempt.isReadByModel !== true && turnOfTask(context.task) === undefined) return false;
-  transcript.state.isUnfinished = true;
-  return true;
 }

@@ -150,6 +150,28 @@ describe.each([
   });
 });
 
+const END: Move = { kind: 'answer', text: 'Done.' };
+
+test.each([
+  ['has paid', ['mail', 'seat:lost', END, 'mail'], [REPEAT], 1],
+  ['has completed nothing', ['seat:lost', END, 'mail'], [], 1],
+])(
+  'the second call of an unfinished delegate that %s sends one mail',
+  async (_title, moves, questions, mails) => {
+    expect(await play({ lead: ['clerk', 'clerk'], clerk: moves })).toEqual(questions);
+    expect(begun().filter((name) => name === 'mail')).toHaveLength(mails);
+  },
+);
+
+test("a delegate gets no stale result of a replaced turn after another delegate's write", async () => {
+  const thread = cadre.client.thread(randomUUID(), { agent: 'lead' });
+  model.script({ lead: ['clerk:on'], clerk: ['mail:on'] });
+  await (await thread.send('On.', { id: 'first' })).result();
+  model.script({ lead: ['clerk:off', 'clerk:on'], clerk: ['mail:off', END, 'mail:on'] });
+  expect(await attend(await thread.send('Off and on.', { replaces: 'first' }), ['yes'])).toEqual([REPEAT]);
+  expect(begun()).toHaveLength(3);
+});
+
 test('a write runs again after an edit that has undone it', async () => {
   const thread = cadre.client.thread(randomUUID(), { agent: 'lead' });
   model.script({ lead: ['seat'] });
