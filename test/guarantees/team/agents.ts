@@ -169,7 +169,7 @@ export const agents: readonly AnyAgent[] = [
   ),
   // Each process has other instructions, so each restart is a deployment.
   writer('released', { instructions: `Look it up, then answer. Release ${randomUUID()}` }),
-  writer('supervisor', { agents: [booker] }),
+  writer('supervisor', { agents: [{ agent: booker, allowWritesAfterUntrusted: true }] }),
   defineAgent({
     name: 'lead',
     description: 'Delegates each step',
