@@ -54,7 +54,9 @@ const script = defineAgent({
     return call(clerk, 'File.');
   },
 });
-const manager = agent('manager', { agents: [clerk, guide, { agent: lost, onFailure: 'return' }] });
+const manager = agent('manager', {
+  agents: [clerk, guide, { agent: lost, onFailure: 'return', allowWritesAfterUntrusted: true }],
+});
 const desk = agent('desk', { handoffs: [booker] });
 const starter = agent('starter', { agents: [{ agent: clerk, background: true }] });
 const crash = { ...tool, effect: 'read' as const, run: fail };

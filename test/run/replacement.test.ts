@@ -103,6 +103,7 @@ const script = code('script', z.string(), ({ call }) => call(hotel, {}).then(fai
 const tool = { description: 'Acts', input: note, trusted: true };
 const tools = {
   mail: { ...tool, run: (input: { note: string }) => send(input.note) },
+  ping: { ...tool, repeatable: true, run: (input: { note: string }) => send(input.note) },
   post: { ...tool, run: (input: { note: string }) => (send(input.note), fail()) },
   look: { ...tool, effect: 'read' as const, run: () => 'seen' },
   seat: {
@@ -303,7 +304,7 @@ describe('an effect of `once` that the replaced agent has begun', () => {
 
 describe('a write tool without `compensate`', () => {
   test('returns its recorded result for the same input, as often as the replaced agent has called it', async () => {
-    const calls = [use('mail', 'Ann'), use('look'), use('mail', 'Ann')];
+    const calls = [use('ping', 'Ann'), use('look'), use('ping', 'Ann')];
     scriptModels({ first: calls, second: calls });
     const { result, asked } = await play(({ call }) => call(first, 'Go'));
     expect([asked, service.mails]).toEqual([[], ['Ann', 'Ann']]);

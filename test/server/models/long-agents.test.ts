@@ -139,7 +139,7 @@ const agents = [
     model: ['compatible/first', 'compatible/second'],
     policy: { breaker: { minimumCalls: 2, cooldown: '10 minutes' } },
   }),
-  named('boss', { agents: [undoable('boss')] }),
+  named('boss', { agents: [{ agent: undoable('boss'), repeatable: true }] }),
   builtCopy.modelAgent({
     name: 'parallel',
     description: 'parallel',

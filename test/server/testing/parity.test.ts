@@ -142,6 +142,13 @@ const ROWS: readonly Row[] = [
     },
     true,
   ),
+  row('knowledge.tenant', async (client) => (await client.knowledge.tenant('acme').read()).crdts, []),
+  row('knowledge.listUnmigrated', (client) => client.knowledge.listUnmigrated(), []),
+  row(
+    'knowledge.migrate',
+    (client) => client.knowledge.migrate('paid', { to: [''] }).catch((error: Error) => error.message),
+    expect.stringContaining('a list of tenants'),
+  ),
   row('knowledge.clear', (client) => client.knowledge.clear('analysis'), expect.anything()),
   row(
     'breakers.list breakers.read breakers.watch',

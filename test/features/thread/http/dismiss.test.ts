@@ -123,7 +123,7 @@ async function approve(turn: TaskHandle<unknown>): Promise<void> {
 }
 
 test('a dismissal refuses the waiting calls, keeps the others, and calls no model', async () => {
-  const { thread, turn, dismiss } = await leave({ desk: [['book'], ['pay', 'mail', 'pay']] });
+  const { thread, turn, dismiss } = await leave({ desk: [['book'], ['mail', 'pay', 'search', 'pay']] });
   expect([await thread.dismiss(), await thread.dismiss()]).toEqual([true, false]);
   expect(await dismiss()).toBe('notWaiting');
   await expect(turn.result()).rejects.toMatchObject({ type: 'Cancelled' });
@@ -132,8 +132,9 @@ test('a dismissal refuses the waiting calls, keeps the others, and calls no mode
   const page = await loadPage(thread.id);
   expect(page.shown).toEqual([
     'book output-available',
-    'pay output-denied',
     'mail output-available',
+    'pay output-denied',
+    'search output-denied',
     'pay output-denied',
   ]);
   expect(page.lastMessage?.metadata).toEqual({ status: 'cancelled' });
@@ -147,7 +148,9 @@ test('a dismissal refuses the waiting calls, keeps the others, and calls no mode
     'assistant',
     'user',
   ]);
-  expect(messages.at(-2)?.text).toContain('refused. pay({}) was refused. mail({}) ran. pay({}) was refused.');
+  expect(messages.at(-2)?.text).toContain(
+    'refused. mail({}) ran. pay({}) was refused. search({}) was refused. pay({}) was refused.',
+  );
 
   await (await thread.send('Never mind', { replaces: 'first', undo: 'all' })).result();
   expect(effects).toEqual(['book', 'mail', 'cancel']);
