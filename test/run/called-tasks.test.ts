@@ -52,7 +52,7 @@ const planner = modelAgent({
   description: 'Plans',
   instructions: 'agent',
   model: 'openai/gpt-6-luna',
-  agents: [trip],
+  agents: [{ agent: trip, allowWritesAfterUntrusted: true }],
 });
 const team = { agents: [counter, planner], tasks: [inner, sharing, trip, keyed, namesake, planned] };
 const messageOf = (error: unknown): string => (error as Error).message;

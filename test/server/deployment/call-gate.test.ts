@@ -283,12 +283,12 @@ describe('a cancellation', () => {
     const approval = async () => (await begin('approval')) !== 'ok';
     await startWorker(makeMailer({ approval }));
     const task = await startTask();
-    await until(() => log.length === 3);
+    await until(() => log.length === 2);
     await cancel(task);
     gates.openAll();
     await ended(task);
 
-    expect(log).toEqual(['model 1', 'approval', 'approval']);
+    expect(log).toEqual(['model 1', 'approval']);
     const { state } = await task.describe();
     const journal = await openJournalOf(state, state.plan?.steps.at(-1) as Step, artifacts);
     expect(journal.begun.map(({ name }) => name)).toContain('mail');

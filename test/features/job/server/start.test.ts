@@ -293,7 +293,8 @@ test.each([
 
 test('of twelve starts at once, ten run', async () => {
   const answer = await say('do pay:a,b,c,d,e,f,g,h,i,j,k,l');
-  expect(answer.match(/limit of 10 open jobs/g)).toHaveLength(2);
+  expect(answer.match(/limit of 10 open jobs/g)).toHaveLength(1);
+  expect(answer).toContain('before it did not complete');
   expect(await thread().jobs()).toHaveLength(10);
 });
 
