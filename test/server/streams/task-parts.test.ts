@@ -39,7 +39,12 @@ beforeAll(async () => {
   model = await startModel();
   cadre = await startServerCadre(
     [
-      modelAgent({ name: 'clerk', ...common, tools, agents: [counter] }),
+      modelAgent({
+        name: 'clerk',
+        ...common,
+        tools,
+        agents: [{ agent: counter, allowWritesAfterUntrusted: true }],
+      }),
       modelAgent({ name: 'quiet', ...common, tools, stream: false }),
       modelAgent({ name: 'desk', ...common, handoffs: [modelAgent({ name: 'expert', ...common })] }),
     ],

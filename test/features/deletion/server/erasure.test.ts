@@ -58,7 +58,7 @@ const support = modelAgent({
   description: 'Calls a tool and a delegate',
   model: 'openai/gpt-6-luna',
   instructions: 'Help.',
-  agents: [clerk],
+  agents: [{ agent: clerk, allowWritesAfterUntrusted: true }],
   tools: {
     look: { description: 'Looks', input, effect: 'read', run: ({ owner }) => large(owner, 'result') },
   },
@@ -69,7 +69,7 @@ const noter = modelAgent({
   model: 'openai/gpt-6-luna',
   instructions: 'Help.',
   memory: { per: 'user.id' },
-  agents: [clerk],
+  agents: [{ agent: clerk, allowWritesAfterUntrusted: true }],
   tools: {
     look: {
       description: 'Notes a fact',
