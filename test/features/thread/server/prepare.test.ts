@@ -113,7 +113,10 @@ test.each(['pay', 'rent'])(
     await chat.sendMessage({ text: `call book ${name}` });
     settings.set(id, { model: CLAUDE, activeTools: [] });
     await chat.respond(true);
-    expect(chat.shown.at(-1)).toBe('claude-haiku-5-5');
+    expect(chat.shown.slice(-2)).toEqual([
+      'claude-haiku-5-5',
+      'Some of the requested work was not completed.',
+    ]);
     expect(effects).toEqual(['book']);
     expect(listAsked()).toEqual(['gpt-6-luna', 'gpt-6-luna', 'claude-haiku-5-5']);
   },
