@@ -70,8 +70,8 @@ test('the third specialist fails, and the bookings of the other two are undone',
   expect(model.calls).toHaveLength(3);
 });
 
-test('the calls of one answer suspend the caller once, after its other tools', async () => {
-  script({ boss: [[use('book', 'flight'), use('pay'), { name: 'cents', input: { euros: 12 } }]] });
+test('neighbouring delegates suspend the caller once, after the write before them', async () => {
+  script({ boss: [[use('pay'), use('book', 'flight'), { name: 'cents', input: { euros: 12 } }]] });
   const task = await start(({ call }) => call(boss, 'trip'));
   expect(await end(task)).toMatch(/flight done[^]*\n1200\n/);
   expect(world.log).toEqual(['pay', 'flight']);
