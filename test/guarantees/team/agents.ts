@@ -50,7 +50,7 @@ function writer(
   name: string,
   more: {
     readonly budget?: DailyBudget;
-    readonly agents?: readonly AnyAgent[];
+    readonly agents?: readonly { readonly agent: AnyAgent; readonly allowWritesAfterUntrusted: true }[];
     readonly instructions?: string;
   } = {},
   tool: Pick<ModelTool<Pick<StepInput, 'cell' | 'id'>>, 'approval' | 'compensate'> = {},
