@@ -92,7 +92,7 @@ const supervisor = modelAgent({
   instructions,
   input: nothing,
   output,
-  agents: [reserver],
+  agents: [{ agent: reserver, allowWritesAfterUntrusted: true }],
 });
 
 const foreigner = defineAgent({
