@@ -138,7 +138,7 @@ test.each([
   const kinds: string[] = [];
   for (const moves of [
     { whole: [...first], last: [] },
-    { whole: ['seat hotel mail:Oslo visa:Oslo'], last: ['search'] },
+    { whole: ['mail:Oslo visa:Oslo', 'seat', 'hotel'], last: ['search'] },
   ]) {
     model.script(moves);
     const batch = await cadre.client.batch({
