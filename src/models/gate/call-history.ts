@@ -1,6 +1,6 @@
 /**
  * The calls before a new one: those of the turns that this turn replaces, of the agents that have handed the
- * conversation over, of earlier answers, and of its own answer. All come from records.
+ * conversation over, of earlier answers, and of the same answer. All come from records.
  */
 import type { ModelMessage } from 'ai';
 import { parseHandedCall } from '../../core/delegation/handed-calls';

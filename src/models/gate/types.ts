@@ -47,7 +47,7 @@ export interface History {
   readonly workspace?: string | undefined;
   /** The ended calls in their order, including `waited`. */
   readonly calls: readonly EarlierCall[];
-  /** The calls of its own answer that it has waited for. */
+  /** The calls of the same answer that it has waited for. */
   readonly waited: readonly EarlierCall[];
   /** Number of `calls` before a person's latest message. */
   readonly messageAt: number;

@@ -20,7 +20,7 @@ const KILLED = { hasBegun: true, isInterrupted: true };
 const UNANSWERED = { outcome: 'failed', isUnanswered: true } as const;
 const NO = { outcome: 'refused', isDenied: true } as const;
 
-/** Returns the facts of a write after the `calls` of earlier answers, and those of its own that it has `waited` for. */
+/** Returns the facts of a write after the `calls` of earlier answers, and those of the same answer that it has `waited` for. */
 const after = (calls: EarlierCall[], waited: EarlierCall[] = [], more = {}) => ({
   history: { isWrite: true, input: 'same', calls: [...calls, ...waited], waited, messageAt: 0, ...more },
 });
