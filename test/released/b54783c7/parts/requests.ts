@@ -1,16 +1,7 @@
-import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { findFiles } from '../../../support/encryption';
 import { collect } from '../../client-steps';
 import { REVIEW, ROWS } from '../inputs';
 import { type OpenedArchive, STATES } from '../opened-archive';
-
-/** Returns the files below `folder` that contain `text`. */
-function findFiles(folder: string, text: string): string[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
-    .filter((file) => readFileSync(file).includes(text));
-}
 
 /** Tests the records and model requests that have another form with flat calls. */
 export function defineRequestTests(site: OpenedArchive): void {
