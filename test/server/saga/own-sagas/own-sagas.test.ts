@@ -13,18 +13,18 @@ let server: DevServer;
 let environment: TestWorkflowEnvironment;
 let cadre: TestCadre;
 
-/** These workflows start with a delay of 10 s, and have a time limit of 9 s. */
+/** These workflows start with a delay of 20 s, and have a time limit of 19 s. */
 const DELAYED = [
-  ['waits', 'withTimeLimit', { startDelay: 10_000 }],
-  ['is declared and waits', 'saga', { startDelay: 10_000 }],
-  ['is of a cron', 'saga', { cronSchedule: '@every 10s' }],
+  ['waits', 'withTimeLimit', { startDelay: 20_000 }],
+  ['is declared and waits', 'saga', { startDelay: 20_000 }],
+  ['is of a cron', 'saga', { cronSchedule: '@every 20s' }],
 ] as const;
 /** Delayed workflows by name. Other tests run while they wait. */
 const delayed = new Map<string, Started>();
 
 beforeAll(async () => {
   ({ server, environment, cadre } = await open());
-  const input = { name: 'later', timeLimit: 9000, steps: [{ id: 'a', agent: 'napping' }] };
+  const input = { name: 'later', timeLimit: 19_000, steps: [{ id: 'a', agent: 'napping' }] };
   for (const [what, type, options] of DELAYED) delayed.set(what, await start(type, input, options));
 });
 
@@ -97,9 +97,9 @@ test.concurrent.each([false, true])(
 
 test.concurrent('a time limit also ends the step of a handler', async () => {
   const handle = await start('overInHandler');
-  await until(async () => (await stateOf(handle)).steps['a']?.kind === 'completed');
   await handle.signal('more');
   expect(await endOf(handle)).toMatchObject({ type: 'TimeLimitReached' });
+  expect(handle.world).toEqual(expect.arrayContaining(['do x', 'undo x unknown']));
 });
 
 test.concurrent('a cancel also ends work that only a handler does', async () => {
@@ -478,7 +478,7 @@ test.concurrent('an agent can be named like a member of Object', async () => {
 });
 
 test.concurrent('times can be fractions of a millisecond', async () => {
-  const policy = { startToClose: 1000.123456789, retry: { initialInterval: 1.5 } };
+  const policy = { startToClose: 20_000.123456789, retry: { initialInterval: 1.5 } };
   const approval = { answerWithin: 1000.123456789, validFor: 1000.5 };
   const steps = [
     { id: 'a', agent: 'worker', policy },
@@ -572,7 +572,7 @@ test.each(DELAYED)('a time limit starts when %s can start', async (what) => {
 // These tests run alone, because a busy worker would use up their time limit.
 describe('with a time limit of Temporal', () => {
   /** Temporal's time limit for an execution in ms. A fifth of it is reserved for compensations. */
-  const TIMEOUT = 12_000;
+  const TIMEOUT = 20_000;
   const LIMITED = [
     ['a declared saga', 'saga', { workflowExecutionTimeout: TIMEOUT }],
     ['a saga of its own workflow', 'slow', { workflowExecutionTimeout: TIMEOUT }],

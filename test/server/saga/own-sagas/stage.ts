@@ -100,7 +100,7 @@ export async function open(): Promise<Stage> {
           });
           sceneOf(context).world.push(`did ${context.step}`);
         },
-        { policy: { ...once.policy, heartbeatTimeout: 2000 }, ...undoes },
+        { ...once, ...undoes },
       ),
       agent(
         'breaking',

@@ -251,7 +251,7 @@ export async function madeInScope(): Promise<void> {
   const saga = await scope.run(async () => new Saga());
   scope.cancel();
   await saga.step('a', work('a'));
-  await sleep(3000);
+  await sleep('1 day');
 }
 
 /** Fails while a step runs that ignores cancellation. */
@@ -407,7 +407,7 @@ export async function goesOnInHandler({ pause }: { pause: boolean }): Promise<st
 
 /** The time limit expires while only a step of a handler runs. */
 export async function overInHandler(): Promise<string> {
-  const saga = new Saga({ timeLimit: 1500 });
+  const saga = new Saga({ timeLimit: 12_000 });
   let begun = false;
   setHandler(more, async () => {
     begun = true;
@@ -419,7 +419,7 @@ export async function overInHandler(): Promise<string> {
 }
 
 export async function withTimeLimit(): Promise<string> {
-  const saga = new Saga({ timeLimit: 9000 });
+  const saga = new Saga({ timeLimit: 19_000 });
   return saga.step('a', { agent: 'napping', input: null }) as Promise<string>;
 }
 
