@@ -66,7 +66,8 @@ export function isPart(value: unknown): value is Record<string, unknown> {
   return isRecord(value) && typeof value['type'] === 'string' && !(value instanceof Error);
 }
 
-function readPart(given: Record<string, unknown>): object {
+/** Returns the known fields of a part. Throws a TypeError for an invalid part. */
+export function readPart(given: Record<string, unknown>): object {
   const type = String(given['type']);
   const isData = type.startsWith('data-');
   const fields = isData ? FIELDS['data'] : type !== 'data' && Object.hasOwn(FIELDS, type) && FIELDS[type];

@@ -60,6 +60,9 @@ export interface DataItem {
   readonly part: StreamedPart;
 }
 
+/** A text or a part that a task's function has streamed. The log of the task has it, and no line of the stream. */
+export type RunValue = string | StreamedPart;
+
 /** The items of one line or of a step's records. `after`: an attempt has ended before them, or its whole activity. */
 export interface ItemBatch {
   readonly type: 'items';
