@@ -13,6 +13,7 @@ import { durationMs } from '../definition/policy-fields';
 import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
 import { Bursts } from './bursts';
+import { RunOutput } from './run-output';
 import { type UnrecordedRead, warnOfRead } from './unrecorded-reads';
 import type { ScopeFields } from '../../core/task/task-scope';
 import type { Replay } from '../../core/delegation/pass';
@@ -41,6 +42,7 @@ const WAIT_MAXIMUM = 10 * 365 * 24 * 60 * 60 * 1000;
 export class TaskFunction {
   readonly matcher: CallMatcher;
   readonly open = new Map<string, OpenCall>();
+  readonly output = new RunOutput();
   /** Estimated size of the values that the function may hold, in bytes. */
   bytes = 0;
   private readonly bursts = new Bursts();
@@ -136,6 +138,7 @@ export class TaskFunction {
         message,
         ...omitUndefined({ schema: options.schema }),
       }),
+    stream: this.output.stream,
     now: () => this.clock,
     random: () =>
       createHash('sha256')

@@ -1,5 +1,6 @@
 import type { Shortfall } from '../budget/account';
 import { shortfallFix } from '../budget/format';
+import type { CallChange } from '../delegation/changed-call';
 import type { Decision } from '../event-log/decision';
 import { shownJson } from '../values/json';
 import type { ModelUsage } from '../budget/usage';
@@ -220,7 +221,11 @@ export const FAILURES = {
   },
   CodeChanged: {
     retryable: false,
-    fix: 'Deploy the earlier code again. The task then continues by itself, or at once with `cadre saga resolve ID STEP retry`. To undo it, use `fail` instead of `retry`. Calls must not depend on Date.now() or Math.random().',
+    fix: 'Deploy the earlier code again. The task then continues by itself, or at once with `cadre saga resolve ID STEP retry`. If the calls are only reworded, use `accept` instead of `retry`, or `cadre accept` for many tasks. To undo the task, use `fail`. Calls must not depend on Date.now() or Math.random().',
+  },
+  TaskFull: {
+    retryable: false,
+    fix: 'Run `cadre saga resolve ID STEP skip --note "..."` to end the work and keep its completed steps. To undo them, use `fail` instead of `skip`.',
   },
   MessageRefused: {
     retryable: false,
@@ -400,6 +405,8 @@ export interface FailureInfo extends ErrorFields {
   readonly began?: true;
   /** Present if stored data is missing or damaged, or a store has refused a permission. The step is then parked. */
   readonly needsPerson?: true;
+  /** @internal Present for CodeChanged if a person can accept these calls. */
+  readonly changes?: readonly CallChange[];
   /** Details of the limit that was reached. Present for BudgetReached. */
   readonly short?: Shortfall;
   /** Model usage of all attempts. Absent if there were no calls. */

@@ -109,6 +109,7 @@ const OWN: readonly string[] = [
   'StepFailed',
   'CallInvalid',
   'CodeChanged',
+  'TaskFull',
   'Cancelled',
   'CancelledFailure',
 ].map((type) => type.toLowerCase());
