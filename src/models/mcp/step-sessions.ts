@@ -12,6 +12,7 @@ import { CONNECTIONS } from './mcp-connections';
 import { type McpServers, needsOwnProcess } from './mcp-server';
 import { PROGRAMS_MAXIMUM, ProgramLimit } from './program-limit';
 import type { SessionHolder } from './session-lease';
+import { Claims } from '../../storage/thread/claims';
 
 /** Longest time in ms for which a step occupies its worker while it waits for programs. */
 const WAIT_MAXIMUM = 30_000;
@@ -78,10 +79,16 @@ async function identifyHolder(context: AgentContext): Promise<SessionHolder> {
   const end = idempotencyKey.lastIndexOf(`/${step}/`);
   const root = end < 0 ? idempotencyKey : idempotencyKey.slice(0, end);
   const start = isTurn(task) ? await new TurnRecords(artifacts, task).start.read() : undefined;
-  const thread = start?.kind === 'started' ? start.key : undefined;
+  const thread = start?.kind === 'started' ? await identifyThread(artifacts, start.key) : undefined;
   // All calls of `callAgent` have one root, so only their contexts tell their users apart.
   const owner = canonicalJson([boundaryOf(context), thread ?? [root, context.context]]);
   return { owner, root, step, isInThread: thread !== undefined };
+}
+
+/** A thread that starts again after its deletion has the same key, but another epoch. */
+async function identifyThread(artifacts: AgentContext['artifacts'], key: string): Promise<string> {
+  const first = await new Claims(artifacts, key).readFirst();
+  return `${key}/${first?.epoch ?? ''}`;
 }
 
 /** After a long wait, the step leaves its worker and waits in its task, without using up an attempt. */

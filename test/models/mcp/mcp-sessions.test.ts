@@ -180,6 +180,12 @@ describe.each(['local', 'remote'])('the session of a %s server', (name) => {
   });
 });
 
+test('a thread that starts again after its deletion gets a new session', async () => {
+  expect(await say('remote', 'reused', 'open account')).toBe('open: account (new)');
+  await client.delete('reused', { kind: 'thread' });
+  expect(await say('remote', 'reused', 'look')).toBe('look: blank (new)');
+});
+
 test('a step that waits for an approval keeps its session from a parallel step', async () => {
   const task = await client.start('overtake', {});
   const findQuestion = async () => (await client.inbox()).find((item) => item.task === task.id);
