@@ -116,7 +116,7 @@ async function checkMigrated(
   { artifacts, replicas }: SaveDependencies,
   { tenant, operations }: TenantSave,
 ): Promise<void> {
-  const undecided = await new EarlierNames(artifacts, replicas).listUndecided();
+  const undecided = await new EarlierNames(artifacts, replicas).listUndecided({ tenant });
   const waiting = operations.find((one) => undecided.includes(one.name) && !isVoteCopy(one));
   if (waiting !== undefined) throw notMigrated(waiting.name, tenant);
 }

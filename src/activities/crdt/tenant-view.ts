@@ -103,6 +103,6 @@ export class TenantView {
   }
 
   private listUndecided(): Promise<string[]> {
-    return new EarlierNames(this.artifacts, this.team).listUndecided();
+    return new EarlierNames(this.artifacts, this.team).listUndecided({ tenant: this.tenant });
   }
 }

@@ -22,7 +22,7 @@ export function withMigrateOptions(command: Command): Command {
   return command
     .option('--migrate <name>', "decide which tenants get the team's earlier entries under this name")
     .option('--to <tenants>', 'make --migrate copy them to these tenants, separated by commas', collect)
-    .option('--keep', 'make --migrate leave them with the team, so that all tenants start without them')
+    .option('--keep', 'make --migrate leave them with the team, so that tenants without a copy start without them')
     .option('--force', 'make --to copy although earlier tasks of these tenants still run');
 }
 
@@ -33,12 +33,15 @@ export async function runMigrate(name: string, flags: MigrateFlags, output: Outp
   const entries = migration.collections.reduce((sum, one) => sum + one.entries, 0);
   const bytes = migration.collections.reduce((sum, one) => sum + one.bytes, 0);
   const what = `"${plain(name)}" (${count(entries, 'entry', 'entries')}, ${size(bytes)})`;
-  const isCopy = migration.to.length > 0;
-  const where = isCopy ? `${what} to ${migration.to.join(', ')}` : `${what} with the team`;
+  const isCopy = to.length > 0;
+  const where = isCopy ? `${what} to ${migration.to.join(', ') || 'no further tenant'}` : `${what} with the team`;
   if (yes) output.confirm(`${isCopy ? 'Copied' : 'Left'} ${where}.`);
   else output.line(`Would ${isCopy ? 'copy' : 'leave'} ${where}.`);
-  output.line('Tenants without a copy start without these entries. The team keeps them.');
-  if (to.length > 0) output.line('Their waiting tasks continue only after --to for them, or after --keep.');
+  output.line(
+    isCopy
+      ? 'The tasks of other tenants still wait. Repeat --to for them, or let them start without the entries with --keep.'
+      : 'Tenants without a copy start without these entries. The team keeps them.',
+  );
   if (migration.continued.length > 0)
     output.line(`Continued ${count(migration.continued.length, 'waiting task')}.`);
   if (!yes) output.line('Add --yes to confirm.');

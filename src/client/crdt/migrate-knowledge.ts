@@ -16,7 +16,7 @@ import { readTeamRecordTime } from '../team-record/team-record';
 import { TemporalReplicas } from './temporal-replicas';
 
 export interface MigrateOptions {
-  /** The tenants that get a copy of the entries. All others start without them. The team keeps its entries. */
+  /** The tenants that get a copy of the entries. The others still wait, until `[]` lets them start without the entries. */
   readonly to: readonly string[];
   /** True: only returns what would be copied. Default false. */
   readonly dryRun?: boolean | undefined;
@@ -90,7 +90,7 @@ export async function migrateKnowledge(
       change: (replica) => copyCollections(knowledge, name, replica, Date.now()),
     }),
   );
-  await names.decide(name, to);
+  await names.decide(name, options.to);
   return { name, collections, to, continued: await continueWaiting(client, name, options.to) };
 }
 

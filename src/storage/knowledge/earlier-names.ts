@@ -7,7 +7,10 @@ import type { ArtifactStore } from '../artifact-store';
 import { RecordList } from '../records/record-list';
 import { tenantsFolder } from './tenant-store';
 
-/** The first entry has the names that the team had. Tasks that keep the team's knowledge add theirs later. */
+/**
+ * The first entry has the names that the team had. Tasks that keep the team's knowledge add theirs later.
+ * An empty `to` means that all tenants without a copy start without the entries.
+ */
 type Entry =
   | { readonly found: readonly string[] }
   | { readonly migrated: string; readonly to: readonly string[] };
@@ -25,10 +28,14 @@ export class EarlierNames {
     this.entries = new RecordList(artifacts, `${tenantsFolder(source.team)}/earlier-names`);
   }
 
-  /** Returns the names that are not shared, and about which no person has decided. `dryRun`: stores nothing. */
-  async listUndecided({ dryRun = false } = {}): Promise<string[]> {
+  /**
+   * Returns the names that are not shared, and about which no person has decided for `tenant`. Without a tenant, returns
+   * those for which any tenant can still wait. `dryRun`: stores nothing.
+   */
+  async listUndecided({ tenant, dryRun = false }: { tenant?: string; dryRun?: boolean }): Promise<string[]> {
     const entries = await this.read(dryRun);
-    const decided = entries.flatMap((entry) => ('migrated' in entry ? [entry.migrated] : []));
+    const applies = (to: readonly string[]): boolean => to.length === 0 || to.some((one) => one === tenant);
+    const decided = entries.flatMap((entry) => ('migrated' in entry && applies(entry.to) ? [entry.migrated] : []));
     const settled = new Set([...decided, ...(this.source.sharedNames ?? [])]);
     return listFound(entries).filter((name) => !settled.has(name));
   }
@@ -46,7 +53,7 @@ export class EarlierNames {
     if (found.length > 0) await this.append({ found });
   }
 
-  /** Records that the tenants `to` have a copy, and that all others start without the entries. */
+  /** Records that the tenants `to` have a copy. If `to` is empty, all others start without the entries. */
   async decide(name: string, to: readonly string[]): Promise<void> {
     await this.read();
     await this.append({ migrated: name, to });

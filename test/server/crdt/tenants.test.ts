@@ -121,7 +121,6 @@ describe('entries from before the upgrade', () => {
     expect([payments, await savedOf('payer')]).toEqual([[], {}]);
     expect(await cli.json([...command, '--yes'])).toMatchObject({ continued: [task.id, again.id] });
     expect([await task.result(), await again.result()]).toEqual([1, 'skipped']);
-    expect(await run('bystander', list('paid'))).toEqual([]);
     expect(await run(undefined, list('paid'))).toEqual(['invoice 1']);
   });
 
@@ -151,8 +150,14 @@ describe('entries from before the upgrade', () => {
     expect(await migrate('first')).toEqual([first.id]);
     expect(await migrate('second')).toEqual([second.id]);
     expect([await first.result(), await second.result()]).toEqual([['invoice 1'], ['invoice 1']]);
-    expect(await migrate()).toEqual([third.id]);
-    expect(await third.result()).toEqual([]);
+    // A repeated copy is no decision for the others.
+    await migrate('second');
+    const late = await start('late', [list('sent')]);
+    const ended = late.result().then(() => 'completed');
+    const waits = waitForPerson(late.id);
+    expect(await Promise.race([waits, ended])).toMatchObject({ failure: { type: 'KnowledgeNotMigrated' } });
+    expect((await migrate()).toSorted()).toEqual([third.id, late.id].toSorted());
+    expect([await third.result(), await late.result()]).toEqual([[], []]);
   });
 
   test('they can stay with the team', async () => {
