@@ -61,6 +61,7 @@ import { requestAdmission, waitForAdmission } from '../workers/admission/admissi
 import { refuseDefaultFolder } from '../workers/admission/default-folder';
 import { testHooks } from '../workers/test-hooks';
 import { readSharedNames } from '../core/crdt/tenant-knowledge';
+import { refuseNamesakes } from '../activities/team/check-names';
 
 interface WorkerStart {
   readonly storeGate: StoreGate;
@@ -368,5 +369,7 @@ export class CadreWorker {
 function withWholeTeam(given: CadreWorkerOptions): CadreWorkerOptions {
   // The options may be a loaded configuration, which also has its file.
   const { file: _file, ...options }: CadreWorkerOptions & { readonly file?: string } = given;
-  return { ...options, agents: wholeTeam(resolveAgents(given.agents), given.tasks) };
+  const agents = resolveAgents(given.agents);
+  refuseNamesakes(agents);
+  return { ...options, agents: wholeTeam(agents, given.tasks) };
 }

@@ -6,10 +6,15 @@ import { isToolAgent, listNamedHandoffs } from '../definition/model-agent-mark';
 /** `team` includes the delegates. Throws ConfigInvalid for a handoff to an unknown name, and for two agents with one name. */
 export function checkNames(team: readonly AnyAgent[]): void {
   const byName = new Map(team.map((agent) => [agent.name, agent]));
-  for (const agent of team) {
-    for (const name of listNamedHandoffs(agent)) findHandoff(agent.name, name, byName);
+  for (const agent of team) for (const name of listNamedHandoffs(agent)) findHandoff(agent.name, name, byName);
+  refuseNamesakes(team);
+}
+
+/** Throws ConfigInvalid if a call of a delegate would reach another agent of that name. `team` includes the delegates. */
+export function refuseNamesakes(team: readonly AnyAgent[]): void {
+  const byName = new Map(team.map((agent) => [agent.name, agent]));
+  for (const agent of team)
     for (const delegate of agent.agents ?? []) refuseNamesake(agent, delegate, byName.get(delegate.name));
-  }
 }
 
 /** Returns the agent that `owner` names in its `handoffs`. Throws ConfigInvalid. */

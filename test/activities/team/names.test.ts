@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { defineTask, defineTeam, modelAgent } from '../../../src';
 import { callTask } from '../../../src/testing';
 import { modelOfFile } from '../../models/scripted';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 
 const model = modelOfFile();
 const common = (name: string) => ({
@@ -55,6 +56,13 @@ test('an agent cannot name itself', () => {
 test('a team refuses another agent with the name of a delegate, but not a copy', () => {
   expect(() => defineTeam({ agents: [desk, { ...billing, pool: 'office' }] })).not.toThrow();
   expect(() => defineTeam({ agents: [desk, modelAgent(common('billing'))] })).toThrow(
+    'Two different agents are named "billing"',
+  );
+});
+
+test('a worker refuses another agent with the name of a delegate, before it connects', async () => {
+  const agents = [desk, modelAgent(common('billing'))];
+  await expect(CadreWorker.create({ agents, connection: undefined as never })).rejects.toThrow(
     'Two different agents are named "billing"',
   );
 });
