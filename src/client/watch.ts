@@ -1,4 +1,5 @@
 import { pause } from '../util/waiting';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
 
 export interface WatchOptions {
   /** Ends the watch when it aborts. */
@@ -14,8 +15,10 @@ export interface WatchOptions {
 export async function* watchChanges<Value>(
   read: () => Promise<Value>,
   seen: (value: Value) => unknown,
-  { signal, interval = 500 }: WatchOptions = {},
+  options: WatchOptions = {},
 ): AsyncGenerator<Value> {
+  refuseUnknownOptions('`watch`', options, { signal: true, interval: true });
+  const { signal, interval = 500 } = options;
   let last: string | undefined;
   for (;;) {
     if (signal?.aborted) return;

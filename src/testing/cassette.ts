@@ -30,6 +30,7 @@ import { addressOf, listen, writePiece } from './loopback';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { WORDINGS_PATH, type Wording } from '../util/wording';
 import { refuseNewerFormat } from './cassette/earlier-formats';
+import { refuseUnknownOptions } from '../core/errors/ignored-options';
 
 const MODES = ['replay', 'record', 'auto', 'upgrade'] as const;
 
@@ -118,6 +119,7 @@ export class Cassette {
    * exist or is not a cassette.
    */
   static async open(path: string, options: CassetteOptions = {}): Promise<Cassette> {
+    refuseUnknownOptions('Cassette.open', options, { mode: true, ignore: true });
     const mode = modeOf(options.mode ?? (process.env['CADRE_CASSETTES'] || 'replay'));
     const { ignore = [] } = options;
     const tape = await Tape.open(path, ignore, mode);

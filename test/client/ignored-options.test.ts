@@ -1,5 +1,11 @@
 import { z } from 'zod';
+import { Client } from '@temporalio/client';
+import { CadreClient } from '../../src/assembly/cadre-client';
+import { chatHandler } from '../../src/features/thread/http/chat-handler';
 import { commandAgent, defineAgent, defineTask, fileTools, modelAgent, step } from '../../src/index';
+import { Replica } from '../../src/knowledge';
+import { Cassette } from '../../src/testing/cassette';
+import { NO_STORE } from '../../src/storage/store-file';
 
 const definition = {
   name: 'clerk',
@@ -30,6 +36,27 @@ test.each([
   ['fileTools', () => fileTools({ root: '.', ...typo })],
 ])('an unknown option of %s throws', (owner, define) => {
   expect(define).toThrow(`\`budgets\` is not an option of ${owner}.`);
+});
+
+describe('a client refuses an unknown option before it contacts a server', () => {
+  const connection = { workflowService: {}, plugins: [] } as never;
+  const client = new CadreClient(new Client({ connection }), { artifacts: NO_STORE as never, ignoresRecord: true });
+  const chat = chatHandler({ client: () => client, authorize: () => undefined });
+
+  test.each<[string, () => Promise<unknown>]>([
+    ['client.status', () => client.status(typo)],
+    ['client.watchStatus', async () => client.watchStatus(typo).next()],
+    ['`watch`', () => client.leader.watch(typo).next()],
+    ['`watch`', () => client.breakers.watch(typo).next()],
+    ['`watch`', () => client.knowledge.watch('clerk', typo).next()],
+    ['agents.decisions', () => client.agents.decisions('clerk', typo).next()],
+    ['knowledge.exchange', () => client.knowledge.exchange(Replica.create('laptop'), typo)],
+    ['task.events', () => client.task('one').events(typo).next()],
+    ['the access of chat.messages', () => chat.messages({ thread: 'one', ...typo })],
+    ['Cassette.open', () => Cassette.open('answers.json', typo)],
+  ])('%s', async (owner, call) => {
+    await expect(call()).rejects.toThrow(`\`budgets\` is not an option of ${owner}.`);
+  });
 });
 
 test('an unknown option without a value is accepted', () => {

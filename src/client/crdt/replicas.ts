@@ -8,6 +8,7 @@ import { agentId, validName } from '../../core/naming/names';
 import { isNotFound } from '../connection/grpc-status';
 import { readFacts } from '../event-log/history-reader';
 import { TemporalReplicas, agentNotFound, agentOf } from './temporal-replicas';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 
 /** Status of an agent, which has one replica or several. Times are in ms since 1970. */
 export interface AgentStatus {
@@ -68,7 +69,9 @@ export class Agents {
    * Decisions whose history is past the server's retention are missing. Needs no worker. Throws
    * AgentNotFound.
    */
-  async *decisions(name: string, { since = 0 }: { since?: number } = {}): AsyncGenerator<DatedDecision> {
+  async *decisions(name: string, options: { since?: number } = {}): AsyncGenerator<DatedDecision> {
+    refuseUnknownOptions('agents.decisions', options, { since: true });
+    const { since = 0 } = options;
     const decisions: DatedDecision[] = [];
     for (const member of await this.membersOf(name)) {
       for await (const decision of this.decisionsOf(member))

@@ -15,6 +15,7 @@ import type { CollectionSize } from '../../core/crdt/knowledge-size';
 import { type ClearOptions, clearCollection } from './clear-collection';
 import { pollFor } from '../../util/waiting';
 import type { AgentReport } from '../../core/crdt/replicas/replica-report';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 
 /** Result of an exchange with a replica outside the cadre. */
 export interface Exchange {
@@ -110,7 +111,9 @@ export class SharedKnowledge {
    * gossip. Safe to repeat. Throws ClockAhead, KnowledgeFull or ExchangeRefused if the cadre rejects the
    * knowledge. Also throws AgentNotFound, NoWorker, ServerUnreachable.
    */
-  async exchange(replica: Replica, { agent }: { agent?: string } = {}): Promise<Exchange> {
+  async exchange(replica: Replica, options: { agent?: string } = {}): Promise<Exchange> {
+    refuseUnknownOptions('knowledge.exchange', options, { agent: true });
+    const { agent } = options;
     if (agent !== undefined) validName('agent', agent);
     const member = await this.anyMember(agent);
     if (typeof replica?.delta !== 'function') {

@@ -9,6 +9,7 @@ import { type Point, type TaskMoment, momentAt } from '../../core/event-log/poin
 import { type Reason, whyOf } from '../../core/event-log/why';
 import { type LoggedTaskEvent, TaskProjection } from '../../core/event-log/projection';
 import { findStepId } from '../../core/naming/display-names';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 
 /** Source of a history. */
 export interface FactSource {
@@ -45,6 +46,7 @@ export class TaskLog {
   }
 
   facts(options: FollowOptions = {}): AsyncIterable<HistoryFact> {
+    refuseUnknownOptions('log.facts', options, { follow: true, signal: true });
     return this.source.facts(options);
   }
 
@@ -52,6 +54,7 @@ export class TaskLog {
    * Yields the events in order. With `follow`, waits for new events until the task ends. Throws TaskNotFound.
    */
   async *events(options: FollowOptions = {}): AsyncGenerator<LoggedTaskEvent> {
+    refuseUnknownOptions('task.events', options, { follow: true, signal: true });
     const projection = new TaskProjection();
     for await (const fact of this.source.facts(options)) yield* projection.next(fact);
   }

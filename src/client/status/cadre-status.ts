@@ -21,6 +21,7 @@ import { compareBy } from '../compare-by';
 import { type WorkersStatus, readWorkers } from './worker-status';
 import { progressOf } from '../../core/task/progress';
 import { formatIdle } from '../../core/delegation/call-format';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 
 /** Status of a cadre. Times are in ms since 1970. */
 export interface CadreStatus {
@@ -69,8 +70,10 @@ const STATES_MARGIN = 100;
 export async function readStatus(
   client: Client,
   cadre: string,
-  { pools = [], timeLimit = TIME_LIMIT }: StatusOptions = {},
+  options: StatusOptions = {},
 ): Promise<CadreStatus> {
+  refuseUnknownOptions('client.status', options, { pools: true, timeLimit: true });
+  const { pools = [], timeLimit = TIME_LIMIT } = options;
   const asOf = Date.now();
   const look = <Value>(read: () => Promise<Value>): Promise<Part<Value>> => readPart(client, timeLimit, read);
   const states = new TaskStates(client, asOf + timeLimit - STATES_MARGIN);
@@ -92,8 +95,10 @@ export async function readStatus(
 export function watchStatus(
   client: Client,
   cadre: string,
-  { signal, interval, ...options }: StatusOptions & WatchOptions = {},
+  given: StatusOptions & WatchOptions = {},
 ): AsyncGenerator<CadreStatus> {
+  refuseUnknownOptions('client.watchStatus', given, { pools: true, timeLimit: true, signal: true, interval: true });
+  const { signal, interval, ...options } = given;
   return watchChanges(() => readStatus(client, cadre, options), seen, {
     ...omitUndefined({ signal, interval }),
   });

@@ -128,7 +128,9 @@ export class BatchHandle implements AsyncIterable<RowResult> {
   }
 
   /** Returns the results like the handle itself. Waiting ends with the reason of `signal` when it aborts. */
-  async *results({ signal = NEVER }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<RowResult> {
+  async *results(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<RowResult> {
+    refuseUnknownOptions('batch.results', options, { signal: true });
+    const { signal = NEVER } = options;
     const follower = new RowFollower(this.temporal, this.id, this.reader, signal);
     const order = await this.order();
     try {

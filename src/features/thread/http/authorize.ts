@@ -38,7 +38,7 @@ export type PlainAuthorize = (
 
 export const NO_ACCESS = 'You have no access to this chat.';
 
-const ACCESS_FIELDS: KnownOptions<ChatAccess> = {
+export const ACCESS_FIELDS: KnownOptions<ChatAccess> = {
   thread: true,
   agent: true,
   readOnly: true,

@@ -16,7 +16,7 @@ import { type JobReader, answerJob } from './job-routes';
 import { toAnswerIds, toTurnIds } from './answer-ids';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
 import { OUTDATED, type Reader } from './answer-stream';
-import {
+import { ACCESS_FIELDS,
   type ChatAuthorize,
   NO_ACCESS,
   type PlainAuthorize,
@@ -269,7 +269,9 @@ export function createChatHandler(
     }
   }
 
-  const messages: ChatHandler['messages'] = async ({ thread, owner, tenant }, given = {}) => {
+  const messages: ChatHandler['messages'] = async (access, given = {}) => {
+    refuseUnknownOptions<ChatAccess>('the access of chat.messages', access, ACCESS_FIELDS);
+    const { thread, owner, tenant } = access;
     refuseUnknownOptions('chat.messages', given, { limit: true, before: true, chatId: true });
     const link = files && linkFiles(files, given.chatId);
     const opened = await threadOf(thread, omitUndefined({ owner, tenant }));
