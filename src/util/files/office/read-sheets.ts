@@ -5,6 +5,8 @@ import { firstFew } from '../../first-few';
 export interface Sheet {
   readonly sheet: string;
   readonly isHidden: boolean;
+  /** The XML part of the sheet. */
+  readonly xml: string;
   readonly data: readonly (readonly unknown[])[];
 }
 
@@ -28,7 +30,7 @@ export async function readSheets(
   const files: Record<string, Uint8Array> = {};
   for (const [path, xml] of parts) {
     for (const [pattern, warning] of DIFFERENCES) if (pattern.test(xml)) warn(`${name} has ${warning}`);
-    const formulas = Array.from(xml.matchAll(UNCALCULATED), ([, cell = '']) => cell);
+    const formulas = listUncalculated(xml);
     if (formulas.length > 0) {
       warn(
         `${name} has formulas without a value (${firstFew(formulas)}), which are read as empty: open and save it in a spreadsheet program`,
@@ -44,8 +46,23 @@ export async function readSheets(
   return sheets.map(({ sheet, data }, index) => ({
     sheet,
     data,
+    xml: findSheetPart(parts, tags[index] ?? ''),
     isHidden: /state="\w*hidden"/i.test(tags[index] ?? ''),
   }));
+}
+
+/** Returns the cells of a sheet that have a formula, but no result. */
+export function listUncalculated(xml: string): string[] {
+  return Array.from(xml.matchAll(UNCALCULATED), ([, cell = '']) => cell);
+}
+
+/** `tag` is the sheet's entry in the workbook. It names a relationship, which has the path. */
+function findSheetPart(parts: ReadonlyMap<string, string>, tag: string): string {
+  const id = /\s\w+:id="([^"]*)"/.exec(tag)?.[1];
+  const relationships = parts.get('xl/_rels/workbook.xml.rels')?.split('<') ?? [];
+  const relationship = relationships.find((one) => one.includes(`Id="${id}"`)) ?? '';
+  const target = /\sTarget="([^"]*)"/.exec(relationship)?.[1] ?? '';
+  return parts.get(target.startsWith('/') ? target.slice(1) : `xl/${target}`) ?? '';
 }
 
 /** Keeps all digits of an integer, and removes the binary rounding error of a fraction. */

@@ -1,6 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { strToU8, zipSync } from 'fflate';
+import { officeParts } from '../../../../src/util/files/office/office-parts';
 import { rowsOfFile } from '../../../../src/features/batch/client/rows';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { legacyRowsOfFile } from '../../../../src/features/batch/client/earlier-ids/legacy-rows';
@@ -79,6 +81,19 @@ async function read(path: string) {
 }
 
 const WORKBOOK = join(__dirname, 'fixtures', 'orders.xlsx');
+const SHOWN_ROW = [' hidden="1"', ''] as const;
+const EMPTY_CELL = ['<f>B4*2</f><v />', ''] as const;
+const PADDED = ['formatCode="yyyy-mm-dd"', 'formatCode="000000"'] as const;
+
+/** Returns the workbook with these replacements in its XML. It has a hidden row and a formula without a value. */
+function editWorkbook(...edits: (readonly [string | RegExp, string])[]): Uint8Array {
+  const parts = [...officeParts(readFileSync(WORKBOOK), 'orders.xlsx')].map(([path, xml]) => [
+    path,
+    strToU8(edits.reduce((text, [from, to]) => text.replace(from, to), xml)),
+  ]);
+  return zipSync(Object.fromEntries(parts));
+}
+
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 test.each([
@@ -154,14 +169,25 @@ test.each([
 });
 
 test('a workbook keeps its values and errors, and unread parts are named', async () => {
-  const { rows, warnings, decimals, place } = await read(WORKBOOK);
+  const path = join(folder.path, 'orders.xlsx');
+  // The first row of the other sheet is hidden, which does not matter.
+  writeFileSync(path, editWorkbook(SHOWN_ROW, EMPTY_CELL, [/<row r="1">(?!.*Orders)/, '<row r="1" hidden="1">']));
+  const { rows, warnings, decimals, place } = await read(path);
   expect(rows).toEqual([
     { text: 'Lamp\n red ', amount: '1.234', urgent: 'true', due: '2026-03-04' },
     { text: '007', amount: '#N/A', urgent: 'false', due: '2026-03-04T09:10:00' },
     { text: 'Sofa', amount: '', urgent: '', due: '09:30:00' },
   ]);
   expect([decimals?.(), place?.(1)]).toEqual([{ amount: '.' }, 'line 4']);
-  expect(warnings).toMatch(/hidden or filtered rows.*without a value \(B6\).*not "Lists"/s);
+  expect(warnings).toMatch(/not "Lists"/);
+});
+
+test.each([
+  ['hidden or filtered rows (5)', [EMPTY_CELL]],
+  ['formulas without a value (B6)', [SHOWN_ROW]],
+  ['numbers whose leading zeros are only a format (D4)', [SHOWN_ROW, EMPTY_CELL, PADDED]],
+])('a workbook with %s is refused', async (problem, edits) => {
+  await expect(rowsOf('misread.xlsx', editWorkbook(...edits))).rejects.toThrow(problem);
 });
 
 test('hidden folders and system files are not rows', async () => {
@@ -190,7 +216,7 @@ function rowsInChild(path: string, input: string | Buffer = ''): unknown {
 test('the format of standard input is detected', () => {
   expect(rowsInChild('-', '{"text":"piped"}\n')).toEqual([{ text: 'piped' }]);
   expect(rowsInChild('-', 'id;text\n1;piped\n')).toEqual([{ id: '1', text: 'piped' }]);
-  expect(rowsInChild('-', readFileSync(WORKBOOK))).toHaveLength(3);
+  expect(rowsInChild('-', Buffer.from(editWorkbook(SHOWN_ROW, EMPTY_CELL)))).toHaveLength(3);
 });
 
 test('PDF and DOCX files in a folder give their text', () => {

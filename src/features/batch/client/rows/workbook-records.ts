@@ -4,6 +4,7 @@ import { officeParts } from '../../../../util/files/office/office-parts';
 import { type Sheet, cellText, readSheets } from '../../../../util/files/office/read-sheets';
 import { type Source, readWhole, reasonOf } from './source';
 import { type TableRecord, isFilled } from './table-header';
+import { refuseMisreadCells } from './refuse-misread-cells';
 
 /** Reads the first visible sheet of an XLSX file that is not empty. */
 export async function* workbookRecords(source: Source): AsyncGenerator<TableRecord> {
@@ -21,8 +22,11 @@ export async function* workbookRecords(source: Source): AsyncGenerator<TableReco
 
 async function firstSheet({ name, bytes, warn }: Source): Promise<Sheet | undefined> {
   const parts = officeParts(Buffer.concat(await readWhole(bytes(), name, 'save it as CSV')), name);
-  const sheets = await readSheets(parts, name, warn);
+  const sheets = await readSheets(parts, name, () => undefined);
   const first = sheets.find(({ data, isHidden }) => data.length > 0 && !isHidden);
+  const xml = first?.xml ?? '';
+  refuseMisreadCells(name, xml, parts.get('xl/styles.xml') ?? '');
+  if (/<(?:\w+:)?mergeCell\s/.test(xml)) warn(`${name} has merged cells; only the first cell of each has the value`);
   const others = sheets
     .filter((one) => one !== first && one.data.length > 0)
     .map(({ sheet }) => `"${sheet}"`);
