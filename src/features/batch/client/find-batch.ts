@@ -106,14 +106,19 @@ async function findWithUpload(
       : `another ${own.input.task === task ? 'context or tenant: pass the same ones, or' : 'task:'}`;
     throw new CadreError('TaskExists', `The batch "${id}" exists with ${problem} choose another id`);
   }
-  if (asksForUpdate && options.id === undefined) {
-    throw new CadreError(
-      'InputInvalid',
-      `Found no earlier batch of these rows and the task "${task}" to update: name it with --id, or leave out --update to run all rows`,
-    );
-  }
+  if (acceptsChanges(options)) throw nothingToContinue(options);
   if (options.id === undefined && file[0] !== undefined) await refuseRepeatedRows(client, file[0], given);
   return ofFile === undefined ? found : { ...found, earlier: ofFile.id };
+}
+
+/** After a renamed file or a misspelt id, a new batch would repeat all finished rows. */
+function nothingToContinue({ id, task, update, rerunChanged }: BatchOptions): CadreError {
+  const batch = id === undefined ? 'earlier batch of these rows' : `batch "${id}"`;
+  const changed = rerunChanged ? '--rerun-changed' : '--retry-failed';
+  return new CadreError(
+    'InputInvalid',
+    `Found no ${batch} with the task "${task}" to continue: name the earlier batch with --id, or leave out ${update ? '--update' : changed} to run all rows`,
+  );
 }
 
 function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): void {

@@ -187,6 +187,18 @@ test('a continued batch keeps each limit until a start changes it', async () => 
   expect(await world.run('a1 b1 c1', { budget: { calls: 3 } })).toEqual(['a1 b1 c1', 'b1 c1']);
 });
 
+test.each([
+  { retryFailed: true },
+  { update: true },
+  { rerunChanged: true },
+  { retryFailed: true, id: 'misspelt' },
+  { update: true, id: 'misspelt' },
+  { rerunChanged: true, id: 'misspelt' },
+])('%j starts no new batch', async (options) => {
+  const rows = [{ world: new World().id, id: 'a', n: 1 }];
+  await expect(cadre.client.batch({ task: 'pay', rows, ...options })).rejects.toThrow(/^Found no .* to continue/);
+});
+
 test('a changed file is refused if an earlier batch has standing work for one of its rows', async () => {
   const world = new World();
   const path = join(folder, 'payments.jsonl');
