@@ -111,14 +111,13 @@ function readSchema(parameters: AddressParameters): string {
     throw parameters.invalid(
       'to have a `cadre_schema` of up to 40 characters of a-z, 0-9 and _, other than `public`',
     );
-  const appSchemas = ['schema', 'currentSchema', 'search_path'].filter(
+  const [appSchema] = ['schema', 'currentSchema', 'search_path'].filter(
     (name) => (parameters.read(name) ?? 'public') !== 'public',
   );
   if (schema !== undefined) return schema;
-  for (const name of appSchemas)
-    parameters.warn(
-      name,
-      `Cadre's tables are in the schema ${SCHEMA}, which all such addresses share. Add \`cadre_schema=${SCHEMA}\` to keep them, and give other environments another \`cadre_schema\``,
+  if (appSchema !== undefined)
+    throw parameters.invalid(
+      `to have \`cadre_schema\`, because \`${appSchema}\` does not separate Cadre's tables. Add \`cadre_schema=${SCHEMA}\` to keep the existing ones, and give other environments another \`cadre_schema\``,
     );
   return SCHEMA;
 }
@@ -140,6 +139,8 @@ function readNeedsPrimary(parameters: AddressParameters): boolean {
 
 /** Refuses a parameter that seems to ask for protection that the connection lacks, and warns of the others. */
 function reportUnknown(name: string, parameters: AddressParameters, { tls }: Security): void {
+  if (/^cadre/i.test(name))
+    throw parameters.invalid(`not to have ${parameters.quote(name)}. Write \`cadre_schema\`, or remove it`);
   const isOptional = /^(0|false|off|no|none|disabled?|allow|prefer(red)?|)$/i.test(
     parameters.peek(name) ?? '',
   );

@@ -50,6 +50,8 @@ test.each([
   ['db/app?sslmode=disable&sslnegotiation=direct', '`sslnegotiation=direct`'],
   ['db/app?uselibpqcompat=true&sslmode=require&ssl_root_cert=ca.pem', '`ssl_root_cert`'],
   ['db/app?ssl_mode=require', '`ssl_mode`'],
+  ['db/app?schema=staging', '`cadre_schema=cadre_store`'],
+  ['db/app?cadre_shema=staging', '`cadre_shema`'],
   ['db/app?gssencmode=require', '`gssencmode`'],
   ['db/app?require_auth=md5,!none', '`require_auth`'],
   ['db/app?sslmode=require&sslcrldir=lists', '`sslcrldir`'],
@@ -59,8 +61,6 @@ test.each([
 });
 
 test.each([
-  ['schema=staging', /`schema`.*cadre_schema=cadre_store/],
-  ['cadre_shema=staging', /`cadre_shema`/],
   ['dbname=other', /`dbname`.*path/],
   ['sslmode=requir', /`sslmode`.*`verify-full` applies/],
   ['sslmode=no-verify&sslrootcert=ca.pem', /`sslrootcert`/],
