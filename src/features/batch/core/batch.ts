@@ -51,6 +51,8 @@ export interface BatchInput extends TaskScope {
   readonly reportsTo?: string;
   /** For the map of a fork, the batch whose completed rows it reuses. */
   readonly original?: { readonly root: string; readonly ranges: ArtifactReference };
+  /** Present in an evaluation that allows no writes. The batch stops before a row whose task or `judge` can write. */
+  readonly readOnly?: { readonly judge?: string };
   /** Present if this run only undoes the half-done rows. */
   readonly undo?: true;
   /**

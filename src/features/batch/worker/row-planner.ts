@@ -15,6 +15,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { scopeOf } from '../../../core/task/task-scope';
 import { pivotInRow } from '../../../core/delegation/call-limits';
 import { omitUndefined } from '../../../core/values/omit-undefined';
+import { refuseWritesOfAgents, refuseWritesOfPlan, refuseWritesOfRun } from './refuse-writes';
 
 /** Makes the plans of a batch's rows. */
 export class RowPlanner {
@@ -31,9 +32,9 @@ export class RowPlanner {
 
   /** Returns the first events of a row, as an ordinary task has them. Throws InputInvalid, PlanInvalid. */
   async start(row: number, input: unknown): Promise<TaskEvent[]> {
-    const { task: name, fromTable, decimals, dateOrders, version, mapped } = this.batch;
+    const { task: name, version, mapped } = this.batch;
     const task = taskNamed(this.tasks, name);
-    const typed = fromTable ? typedRow(task, input, decimals, dateOrders) : input;
+    const typed = this.typeRow(task, input);
     const plan = await (task.run ? planFunction(task, typed, this.artifacts) : planOf(task, typed));
     if (mapped !== undefined && task.run === undefined) checkUndoable(plan);
     const policies = task.run ? {} : this.policiesOf(plan);
@@ -49,6 +50,30 @@ export class RowPlanner {
       },
       { type: 'planned', plan, policies, by: 'caller', term: 0 },
     ];
+  }
+
+  /** Throws InputInvalid if the batch is read-only, and the row or the judge can write. */
+  async refuseWrites(input: unknown): Promise<void> {
+    const { task: name, readOnly } = this.batch;
+    if (readOnly === undefined) return;
+    const team = [...this.agents.values()];
+    if (readOnly.judge !== undefined) refuseWritesOfAgents('the judge', [readOnly.judge], team);
+    if (name === JUDGE_TASK) return;
+    const task = taskNamed(this.tasks, name);
+    if (task.run !== undefined) return refuseWritesOfRun(task, team);
+    let plan: Plan;
+    try {
+      plan = await planOf(task, this.typeRow(task, input));
+    } catch {
+      // `start` fails such a row.
+      return;
+    }
+    refuseWritesOfPlan(name, plan, team);
+  }
+
+  private typeRow(task: Task, input: unknown): unknown {
+    const { fromTable, decimals, dateOrders } = this.batch;
+    return fromTable ? typedRow(task, input, decimals, dateOrders) : input;
   }
 
   /** Rows have different inputs, but mostly the same steps. They are checked once. */
