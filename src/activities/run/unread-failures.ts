@@ -11,11 +11,11 @@ export class UnreadFailures {
   /** The results with failed rows of which the function has read neither `failed` nor `rows`, by step. */
   private readonly unread = new Map<string, MapResult>();
 
-  /** Returns the result that the function gets for `call`. That of a map with failed rows notes its reads. */
-  watch({ id, agent }: Pick<CallRecord, 'id' | 'agent'>, settled: Settled): Settled {
+  /** Returns the result that the function gets for a call. That of a map with failed rows notes its reads. */
+  watch({ id, agent }: Pick<CallRecord, 'id' | 'agent'>, settled: Settled, hasLostRace?: () => boolean): Settled {
     // A map that a person has skipped has no result.
     const result = agent === MAP_WORKFLOW && 'value' in settled ? (settled.value as MapResult | null) : null;
-    if (result === null || result.failed === 0) return settled;
+    if (result === null || result.failed === 0 || hasLostRace?.()) return settled;
     const { unread } = this;
     unread.set(id, result);
     const value: MapResult = {
@@ -32,14 +32,14 @@ export class UnreadFailures {
     return { value };
   }
 
-  /** Returns WorkIncomplete if a result is still unread. One that is part of the function's `output` counts as read. */
+  /** Returns RowsFailed if a result is still unread. One that is part of the function's `output` counts as read. */
   findError(output: unknown): { readonly error: CadreError } | undefined {
     if (this.unread.size > 0) readAllFields(output);
     const [first] = this.unread;
     if (first === undefined) return undefined;
     const [step, { completed, failed }] = first;
-    const message = `${failed} of ${countOf(completed + failed, 'row')} failed in the step "${step}", and \`run\` has ignored that. To accept failed rows, read \`failed\` or \`rows\` of the result of \`map\``;
-    return { error: new CadreError('WorkIncomplete', message) };
+    const message = `${failed} of ${countOf(completed + failed, 'row')} failed in the step "${step}", and \`run\` has read neither \`failed\` nor \`rows\` of its result`;
+    return { error: new CadreError('RowsFailed', message) };
   }
 }
 

@@ -14,6 +14,7 @@ export interface MappedRows<Output = unknown> extends ArtifactReference {
 export interface MapResult<Output = unknown> {
   readonly rows: MappedRows<Output>;
   readonly completed: number;
+  /** If rows have failed, and `run` reads neither this nor `rows`, the task fails with RowsFailed. */
   readonly failed: number;
 }
 

@@ -71,6 +71,28 @@ test('the rows share the budget', async () => {
   expect(model.calls).toHaveLength(2);
 });
 
+describe('a map with a failed row', () => {
+  beforeEach(() => {
+    eachRow.run = async (item, { call }) => call(book, String(await call(picky, item)));
+  });
+
+  test.each<[string, (context: RunContext) => Promise<unknown>]>([
+    ['nothing', async ({ map }) => (await map(each, ['a', 'bad']), 'All are booked')],
+    ['only `completed`', async ({ map }) => (await map(each, ['a', 'bad'])).completed],
+  ])('fails and undoes a task that reads %s of its result', async (_what, body) => {
+    await expect(run(body)).rejects.toThrow('1 of 2 rows failed in the step "map"');
+    expect(world.log).toEqual(['a', 'undo a']);
+  });
+
+  test.each<[string, (context: RunContext) => Promise<unknown>]>([
+    ['reads `failed`', async ({ map }) => (await map(each, ['a', 'bad'])).failed],
+    ['returns its result', async ({ map }) => ({ nested: [await map(each, ['a', 'bad'])] })],
+  ])('completes a task that %s', async (_what, body) => {
+    await run(body);
+    expect(world.log).toEqual(['a']);
+  });
+});
+
 test('rows get the answers and approvals of the test, and a missing answer is named', async () => {
   eachRow.run = async (item, { call, ask }) =>
     call(mail, `${String(item)} ${(await ask('Which?')).answer}`, { approval: true });

@@ -157,11 +157,13 @@ class EvaluationRun {
 
   private async start(found: FoundBatch, options: BatchOptions): Promise<BatchHandle> {
     const { context } = this;
+    const { allowWrites, scorer } = this.options;
     // The options have no effect on a finished batch, but they apply to the judge.
-    const isForJudge = options.task !== JUDGE_TASK && judgeOf(this.options.scorer) !== undefined;
+    const isForJudge = options.task !== JUDGE_TASK && judgeOf(scorer) !== undefined;
     this.signal.throwIfAborted();
     const batch = await startFound(this.client, found, options, {
       ...context,
+      ...(allowWrites !== true && { readOnly: omitUndefined({ judge: judgeOf(scorer) }) }),
       ignored(option, reason) {
         if (!isForJudge || found.known?.state !== 'completed') context.ignored(option, reason);
       },

@@ -13,7 +13,7 @@ export const CONFIG = `import { appendFileSync, existsSync, writeFileSync } from
   import { z } from 'zod';
   import { word } from './word';
   const input = z.strictObject({ text: z.string() });
-  const rules = defineAgent({ name: 'rules', description: 'Classifies', input, output: z.unknown(), async act({ text }) {
+  const rules = defineAgent({ name: 'rules', description: 'Classifies', input, output: z.unknown(), effect: 'read', async act({ text }) {
     if (text === 'wait') for (writeFileSync('waits', ''); !existsSync('go'); ) await setTimeout(20);
     appendFileSync('ran', text + ' ');
     return { team: text.includes(word) ? 'billing' : 'support' };

@@ -7,14 +7,16 @@ const CONFIG = `import { appendFileSync } from 'node:fs';
   const input = z.object({ text: z.string() });
   const common = { description: 'For tests', input };
   const act = () => (appendFileSync('ran', 'x'), 'billing');
-  const plain = defineAgent({ ...common, name: 'plain', output: z.string(), act });
+  const plain = defineAgent({ ...common, name: 'plain', output: z.string(), effect: 'read', act });
+  const mail = defineAgent({ ...common, name: 'mail', output: z.string(), act });
   const bank = defineAgent({ ...common, name: 'bank', output: z.string(), act, compensate() {} });
   const model = { description: 'For tests', model: 'openai/gpt-6-luna', instructions: 'Help.' };
   const clerk = modelAgent({ ...model, name: 'clerk', tools: { refund: { ...common, run: act } } });
   const lead = modelAgent({ ...model, name: 'lead', agents: [clerk] });
-  export default defineTeam({ agents: [plain, bank, lead], tasks: [
+  export default defineTeam({ agents: [plain, mail, bank, lead], tasks: [
     defineTask({ ...common, name: 'plain', plan: (row) => step(plain, row) }),
     defineTask({ ...common, name: 'pay', plan: (row) => step(bank, row) }),
+    defineTask({ ...common, name: 'mail', plan: (row) => step(mail, row) }),
     defineTask({ ...common, name: 'send', plan: (row) => step(plain, row, { kind: 'pivot' }) }),
     defineTask({ ...common, name: 'delegate', plan: (row) => step(lead, row) }),
     defineTask({ ...common, name: 'coded', run: (row, { call }) => call(bank, row) }),
@@ -25,6 +27,7 @@ beforeAll(() => void cli.folder.write('cadre.config.ts', CONFIG));
 
 test.each([
   ['pay', '"bank" has a compensation'],
+  ['mail', 'the agent "mail" lacks'],
   ['send', 'is a pivot'],
   ['delegate', 'the tool "refund" of "clerk"'],
   ['coded', 'may call any agent'],

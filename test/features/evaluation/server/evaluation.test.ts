@@ -53,9 +53,13 @@ const task = defineTask({
   input: z.unknown(),
   plan: (row) => step(upper, row),
 });
+const lookup = agent('lookup', (row) => (seen.push(row), 'A'), { effect: 'read' });
+const common = { description: 'For tests', input: z.unknown() };
+const reading = defineTask({ ...common, name: 'reading', plan: (row) => step(lookup, row) });
+const coded = defineTask({ ...common, name: 'coded', run: (row, { call }) => call(upper, row) });
 
 beforeAll(async () => {
-  cadre = await startServerCadre([upper, grader, asker], { tasks: [task] });
+  cadre = await startServerCadre([upper, grader, asker, lookup], { tasks: [task, reading, coded] });
 });
 afterAll(() => cadre.close());
 beforeEach(() => void ([paid, seen, wrong] = [[], [], '']));
@@ -64,12 +68,28 @@ const rowsOf = (texts: string) => texts.split(' ').map((text) => ({ text, Expect
 const optionsOf = (texts: string, more: Partial<EvaluationOptions>) => ({
   task: 'upper',
   rows: rowsOf(texts),
+  allowWrites: true,
   ...more,
 });
 const evaluate = (texts: string, more: Partial<EvaluationOptions> = {}) =>
   cadre.client.evaluate(optionsOf(texts, more));
 const evaluateAs = (team: string | undefined, texts: string, more: Partial<EvaluationOptions> = {}) =>
   runEvaluation(cadre.client, optionsOf(texts, { atOnce: 1, ...more }), { team, starts() {}, ignored() {} });
+
+test.each<[string, Partial<EvaluationOptions>]>([
+  ['In the task "upper", the agent "upper" lacks', {}],
+  ['The task "coded" may call any agent', { task: 'coded' }],
+  ['In the judge, the agent "grader" lacks', { task: 'reading', scorer: { judge: 'grader' } }],
+])('without `allowWrites`, no row runs: %s', async (message, more) => {
+  await expect(evaluate('a unwritten', { ...more, allowWrites: false })).rejects.toThrow(message);
+  expect([seen, paid]).toEqual([[], []]);
+  await evaluate('a unwritten', more);
+  expect(seen).toHaveLength(2);
+});
+
+test('a task that only reads needs no `allowWrites`', async () => {
+  expect(await cadre.client.evaluate({ task: 'reading', rows: rowsOf('a') })).toMatchObject({ score: 1 });
+});
 
 test('the agents never see `expected`, a failed row scores 0, and the scores are stored', async () => {
   const result = await evaluate('secret fail', { min: 0.5 });
