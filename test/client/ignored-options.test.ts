@@ -40,7 +40,10 @@ test.each([
 
 describe('a client refuses an unknown option before it contacts a server', () => {
   const connection = { workflowService: {}, plugins: [] } as never;
-  const client = new CadreClient(new Client({ connection }), { artifacts: NO_STORE as never, ignoresRecord: true });
+  const client = new CadreClient(new Client({ connection }), {
+    artifacts: NO_STORE as never,
+    ignoresRecord: true,
+  });
   const chat = chatHandler({ client: () => client, authorize: () => undefined });
 
   test.each<[string, () => Promise<unknown>]>([

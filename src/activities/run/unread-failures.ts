@@ -12,7 +12,11 @@ export class UnreadFailures {
   private readonly unread = new Map<string, MapResult>();
 
   /** Returns the result that the function gets for a call. That of a map with failed rows notes its reads. */
-  watch({ id, agent }: Pick<CallRecord, 'id' | 'agent'>, settled: Settled, hasLostRace?: () => boolean): Settled {
+  watch(
+    { id, agent }: Pick<CallRecord, 'id' | 'agent'>,
+    settled: Settled,
+    hasLostRace?: () => boolean,
+  ): Settled {
     // A map that a person has skipped has no result.
     const result = agent === MAP_WORKFLOW && 'value' in settled ? (settled.value as MapResult | null) : null;
     if (result === null || result.failed === 0 || hasLostRace?.()) return settled;

@@ -6,7 +6,8 @@ import { isToolAgent, listNamedHandoffs } from '../definition/model-agent-mark';
 /** `team` includes the delegates. Throws ConfigInvalid for a handoff to an unknown name, and for two agents with one name. */
 export function checkNames(team: readonly AnyAgent[]): void {
   const byName = new Map(team.map((agent) => [agent.name, agent]));
-  for (const agent of team) for (const name of listNamedHandoffs(agent)) findHandoff(agent.name, name, byName);
+  for (const agent of team)
+    for (const name of listNamedHandoffs(agent)) findHandoff(agent.name, name, byName);
   refuseNamesakes(team);
 }
 

@@ -22,7 +22,10 @@ export function withMigrateOptions(command: Command): Command {
   return command
     .option('--migrate <name>', "decide which tenants get the team's earlier entries under this name")
     .option('--to <tenants>', 'make --migrate copy them to these tenants, separated by commas', collect)
-    .option('--keep', 'make --migrate leave them with the team, so that tenants without a copy start without them')
+    .option(
+      '--keep',
+      'make --migrate leave them with the team, so that tenants without a copy start without them',
+    )
     .option('--force', 'make --to copy although earlier tasks of these tenants still run');
 }
 
@@ -34,7 +37,9 @@ export async function runMigrate(name: string, flags: MigrateFlags, output: Outp
   const bytes = migration.collections.reduce((sum, one) => sum + one.bytes, 0);
   const what = `"${plain(name)}" (${count(entries, 'entry', 'entries')}, ${size(bytes)})`;
   const isCopy = to.length > 0;
-  const where = isCopy ? `${what} to ${migration.to.join(', ') || 'no further tenant'}` : `${what} with the team`;
+  const where = isCopy
+    ? `${what} to ${migration.to.join(', ') || 'no further tenant'}`
+    : `${what} with the team`;
   if (yes) output.confirm(`${isCopy ? 'Copied' : 'Left'} ${where}.`);
   else output.line(`Would ${isCopy ? 'copy' : 'leave'} ${where}.`);
   output.line(

@@ -97,7 +97,12 @@ export function watchStatus(
   cadre: string,
   given: StatusOptions & WatchOptions = {},
 ): AsyncGenerator<CadreStatus> {
-  refuseUnknownOptions('client.watchStatus', given, { pools: true, timeLimit: true, signal: true, interval: true });
+  refuseUnknownOptions('client.watchStatus', given, {
+    pools: true,
+    timeLimit: true,
+    signal: true,
+    interval: true,
+  });
   const { signal, interval, ...options } = given;
   return watchChanges(() => readStatus(client, cadre, options), seen, {
     ...omitUndefined({ signal, interval }),

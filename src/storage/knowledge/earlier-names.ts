@@ -35,7 +35,9 @@ export class EarlierNames {
   async listUndecided({ tenant, dryRun = false }: { tenant?: string; dryRun?: boolean }): Promise<string[]> {
     const entries = await this.read(dryRun);
     const applies = (to: readonly string[]): boolean => to.length === 0 || to.some((one) => one === tenant);
-    const decided = entries.flatMap((entry) => ('migrated' in entry && applies(entry.to) ? [entry.migrated] : []));
+    const decided = entries.flatMap((entry) =>
+      'migrated' in entry && applies(entry.to) ? [entry.migrated] : [],
+    );
     const settled = new Set([...decided, ...(this.source.sharedNames ?? [])]);
     return listFound(entries).filter((name) => !settled.has(name));
   }

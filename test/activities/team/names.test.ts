@@ -62,7 +62,7 @@ test('a team refuses another agent with the name of a delegate, but not a copy',
 
 test('a worker refuses another agent with the name of a delegate, before it connects', async () => {
   const agents = [desk, modelAgent(common('billing'))];
-  await expect(CadreWorker.create({ agents, connection: undefined as never })).rejects.toThrow(
+  await expect(CadreWorker.create({ agents } as never)).rejects.toThrow(
     'Two different agents are named "billing"',
   );
 });

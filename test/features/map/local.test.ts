@@ -80,7 +80,7 @@ describe('a map with a failed row', () => {
     ['nothing', async ({ map }) => (await map(each, ['a', 'bad']), 'All are booked')],
     ['only `completed`', async ({ map }) => (await map(each, ['a', 'bad'])).completed],
   ])('fails and undoes a task that reads %s of its result', async (_what, body) => {
-    await expect(run(body)).rejects.toThrow('1 of 2 rows failed in the step "map"');
+    await expect(run(body, { full: true })).rejects.toThrow('1 of 2 rows failed in the step "map"');
     expect(world.log).toEqual(['a', 'undo a']);
   });
 
@@ -88,7 +88,7 @@ describe('a map with a failed row', () => {
     ['reads `failed`', async ({ map }) => (await map(each, ['a', 'bad'])).failed],
     ['returns its result', async ({ map }) => ({ nested: [await map(each, ['a', 'bad'])] })],
   ])('completes a task that %s', async (_what, body) => {
-    await run(body);
+    await run(body, { full: true });
     expect(world.log).toEqual(['a']);
   });
 });

@@ -159,7 +159,9 @@ test('a batch with another context or tenant reuses no results', async () => {
   const bob = { user: { id: 'bob' } };
   const rows = folder.write('rows.jsonl', '{}\n');
   expect(await outputsOf({ rows, ...SCOPE })).toEqual([SEEN]);
-  await expect(outputsOf({ rows, ...SCOPE, context: bob, retryFailed: true })).rejects.toThrow('Found no earlier batch');
+  await expect(outputsOf({ rows, ...SCOPE, context: bob, retryFailed: true })).rejects.toThrow(
+    'Found no earlier batch',
+  );
   expect(await outputsOf({ rows, ...SCOPE, context: bob })).toEqual([{ ...SEEN, context: bob }]);
   expect(await outputsOf({ rows, tenant: 'globex' })).toEqual([
     { context: {}, tenant: 'globex', fairnessKey: 'globex' },

@@ -1,6 +1,10 @@
 /** Keeps an evaluation from running the real writes of a task, unless its caller allows them. */
 import type { AnyAgent } from '../../../activities/define-agent';
-import { isModelAgent, isToolAgent, listNamedHandoffs } from '../../../activities/definition/model-agent-mark';
+import {
+  isModelAgent,
+  isToolAgent,
+  listNamedHandoffs,
+} from '../../../activities/definition/model-agent-mark';
 import type { Task } from '../../../activities/tasks/define-task';
 import { fallbackOf } from '../../../core/attempt/policy';
 import { CadreError } from '../../../core/errors/failures';

@@ -1,1 +1,6 @@
-export { refuseWritesOfAgents, refuseWritesOfPlan, refuseWritesOfRun, writesRefused } from '../../batch/worker/refuse-writes';
+export {
+  refuseWritesOfAgents,
+  refuseWritesOfPlan,
+  refuseWritesOfRun,
+  writesRefused,
+} from '../../batch/worker/refuse-writes';

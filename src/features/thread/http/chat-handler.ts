@@ -16,7 +16,8 @@ import { type JobReader, answerJob } from './job-routes';
 import { toAnswerIds, toTurnIds } from './answer-ids';
 import { AnswerMessages, type AnswerOptions } from './answer-message';
 import { OUTDATED, type Reader } from './answer-stream';
-import { ACCESS_FIELDS,
+import {
+  ACCESS_FIELDS,
   type ChatAuthorize,
   NO_ACCESS,
   type PlainAuthorize,
@@ -270,7 +271,7 @@ export function createChatHandler(
   }
 
   const messages: ChatHandler['messages'] = async (access, given = {}) => {
-    refuseUnknownOptions<ChatAccess>('the access of chat.messages', access, ACCESS_FIELDS);
+    refuseUnknownOptions('the access of chat.messages', access, ACCESS_FIELDS);
     const { thread, owner, tenant } = access;
     refuseUnknownOptions('chat.messages', given, { limit: true, before: true, chatId: true });
     const link = files && linkFiles(files, given.chatId);

@@ -171,7 +171,10 @@ test.each([
 test('a workbook keeps its values and errors, and unread parts are named', async () => {
   const path = join(folder.path, 'orders.xlsx');
   // The first row of the other sheet is hidden, which does not matter.
-  writeFileSync(path, editWorkbook(SHOWN_ROW, EMPTY_CELL, [/<row r="1">(?!.*Orders)/, '<row r="1" hidden="1">']));
+  writeFileSync(
+    path,
+    editWorkbook(SHOWN_ROW, EMPTY_CELL, [/<row r="1">(?!.*Orders)/, '<row r="1" hidden="1">']),
+  );
   const { rows, warnings, decimals, place } = await read(path);
   expect(rows).toEqual([
     { text: 'Lamp\n red ', amount: '1.234', urgent: 'true', due: '2026-03-04' },

@@ -196,7 +196,9 @@ test.each([
   { rerunChanged: true, id: 'misspelt' },
 ])('%j starts no new batch', async (options) => {
   const rows = [{ world: new World().id, id: 'a', n: 1 }];
-  await expect(cadre.client.batch({ task: 'pay', rows, ...options })).rejects.toThrow(/^Found no .* to continue/);
+  await expect(cadre.client.batch({ task: 'pay', rows, ...options })).rejects.toThrow(
+    /^Found no .* to continue/,
+  );
 });
 
 test('a changed file is refused if an earlier batch has standing work for one of its rows', async () => {

@@ -26,7 +26,9 @@ export function refuseMisreadCells(name: string, sheet: string, styles: string):
 function listHiddenRows(sheet: string): string[] {
   return splitElements(sheet, 'row').flatMap((row) => {
     const isHidden = /^(1|true)$/.test(readAttribute(row, 'hidden') ?? '');
-    return isHidden && /<(?:\w+:)?(?:v|t)(?:\s[^<>]*)?>[^<]/.test(row) ? [readAttribute(row, 'r') ?? '?'] : [];
+    return isHidden && /<(?:\w+:)?(?:v|t)(?:\s[^<>]*)?>[^<]/.test(row)
+      ? [readAttribute(row, 'r') ?? '?']
+      : [];
   });
 }
 

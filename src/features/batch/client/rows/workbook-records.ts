@@ -26,7 +26,8 @@ async function firstSheet({ name, bytes, warn }: Source): Promise<Sheet | undefi
   const first = sheets.find(({ data, isHidden }) => data.length > 0 && !isHidden);
   const xml = first?.xml ?? '';
   refuseMisreadCells(name, xml, parts.get('xl/styles.xml') ?? '');
-  if (/<(?:\w+:)?mergeCell\s/.test(xml)) warn(`${name} has merged cells; only the first cell of each has the value`);
+  if (/<(?:\w+:)?mergeCell\s/.test(xml))
+    warn(`${name} has merged cells; only the first cell of each has the value`);
   const others = sheets
     .filter((one) => one !== first && one.data.length > 0)
     .map(({ sheet }) => `"${sheet}"`);
