@@ -130,7 +130,9 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * the task, and ends when it ends or `signal` aborts. Includes the text of attempts that fail; {@link parts} tells
    * which text to discard. Throws TaskNotFound.
    */
-  async *stream({ signal }: Pick<FollowOptions, 'signal'> = {}): AsyncGenerator<StreamedText> {
+  async *stream(options: Pick<FollowOptions, 'signal'> = {}): AsyncGenerator<StreamedText> {
+    refuseUnknownOptions('task.stream', options, { signal: true });
+    const { signal } = options;
     for await (const item of readEventsAndText(this.outputSource(), { signal }))
       if (!('type' in item)) yield item;
   }
@@ -359,7 +361,11 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * the person who answers (up to 200). Throws NotAsked. Throws NoWorker if no worker runs workflows for 30 s.
    * Also throws InputInvalid, TaskNotFound, WorkflowStuck.
    */
-  async answer(step: string, answer: string, { hash, note = '', by }: AnswerOptions): Promise<void> {
+  async answer(step: string, answer: string, options: AnswerOptions): Promise<void> {
+    // A question, an item of the inbox and a part have the hash, so callers pass them whole.
+    const isQuestion = 'kind' in options || 'type' in options;
+    if (!isQuestion) refuseUnknownOptions('task.answer', options, { hash: true, note: true, by: true });
+    const { hash, note = '', by } = options;
     await this.update(ANSWER_UPDATE, { step, answer, hash, note, ...omitUndefined({ by }) });
   }
 

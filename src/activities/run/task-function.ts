@@ -13,6 +13,7 @@ import { durationMs } from '../definition/policy-fields';
 import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
 import { Bursts } from './bursts';
+import { UnreadFailures } from './unread-failures';
 import { RunOutput } from './run-output';
 import { type UnrecordedRead, warnOfRead } from './unrecorded-reads';
 import type { ScopeFields } from '../../core/task/task-scope';
@@ -49,6 +50,7 @@ export class TaskFunction {
   private burst = 0;
   private clock: number;
   private draws = 0;
+  private readonly unreadFailures = new UnreadFailures();
   private returned: Settled | undefined;
   /** An invalid use of the context. It ends the function, even if the function catches it. */
   private misuse: Settled | undefined;
@@ -88,7 +90,7 @@ export class TaskFunction {
     }
     if ('error' in returned) return returned;
     // A rejection that the function has neither awaited nor caught fails it, although it has returned.
-    return this.bursts.unhandled() ?? returned;
+    return this.bursts.unhandled() ?? this.unreadFailures.findError(returned.value) ?? returned;
   }
 
   /** Returns the names of messages for which only losers of a race wait. */
@@ -118,7 +120,8 @@ export class TaskFunction {
     this.matcher.received(record);
     this.clock = at;
     this.burst += 1;
-    return this.runBurst(() => call?.settle(result));
+    const watched = this.unreadFailures.watch(record, result, call?.hasLost);
+    return this.runBurst(() => call?.settle(watched));
   }
 
   private async runBurst(start: () => void): Promise<void> {

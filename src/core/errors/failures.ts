@@ -171,6 +171,10 @@ export const FAILURES = {
     retryable: false,
     fix: "Run `cadre show ID` to see the model's calls. Describe the required work in the agent's instructions, raise `maxSteps`, or use another model. If a call has failed, correct its cause, or give an optional tool `onFailure: 'return'` and a lookup `effect: 'read'`.",
   },
+  RowsFailed: {
+    retryable: false,
+    fix: 'Run `cadre show ID` to find the batch, and `cadre show BATCH` to see why its rows failed. If the task may complete without them, let `run` read `failed` of the result of `map`.',
+  },
   WorkRejected: {
     retryable: false,
     fix: "Run `cadre show ID` to see the model's calls, and check the effects that have no `compensate`.",

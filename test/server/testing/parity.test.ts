@@ -354,7 +354,7 @@ const ROWS: readonly Row[] = [
   row(
     'evaluate readEvaluation',
     async (client) => {
-      await client.evaluate({ task: 'trip', rows: [{ expected: 'Oslo' }], id: 'scores' });
+      await client.evaluate({ task: 'trip', rows: [{ expected: 'Oslo' }], id: 'scores', allowWrites: true });
       return (await client.readEvaluation('scores')) !== undefined;
     },
     true,

@@ -45,6 +45,8 @@ export interface StartContext {
   /** Hash of the agents and tasks. Default: that of the running workers. */
   readonly team?: string | undefined;
   readonly task?: TaskView | undefined;
+  /** Present if workers must refuse the rows that can write. */
+  readonly readOnly?: BatchInput['readOnly'];
 }
 
 /** The part of a found batch that a start needs. */
@@ -94,7 +96,9 @@ export async function startFound(
       ? await firstRun(client, found, options)
       : await nextRun(client, found, known, options, context);
   const limited = known === undefined ? options : keepLimits(options, known.input);
-  const wanted = next.isNeeded ? await withOptions(client, id, next.input, limited, team) : next.input;
+  const wanted = next.isNeeded
+    ? withReadOnly(await withOptions(client, id, next.input, limited, team), context)
+    : next.input;
   const outdated = wanted.updated?.changes.outdated
     ? (await RowOrder.read(artifacts, wanted, await readRanges(artifacts, wanted))).outdatedRows()
     : [];
@@ -244,6 +248,10 @@ async function withOptions(
   };
 }
 
+function withReadOnly({ readOnly: _before, ...input }: BatchInput, { readOnly }: StartContext): BatchInput {
+  return { ...input, ...omitUndefined({ readOnly }) };
+}
+
 function describeStart(
   { id, known, earlier, warnings }: BatchToStart,
   { kind, input, changes }: NextRun,
@@ -267,10 +275,6 @@ function warnOfOptions(
   options: BatchOptions,
   context: StartContext,
 ): void {
-  for (const option of ['retryFailed', 'update', 'rerunChanged'] as const) {
-    if (kind === 'new' && options[option])
-      context.ignored(option, `the batch ${id} is new, so all its rows run`);
-  }
   if (isNeeded) return;
   const why = (setting: string): string =>
     kind === 'done'

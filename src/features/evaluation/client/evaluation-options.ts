@@ -31,6 +31,8 @@ export interface EvaluationOptions
   readonly compare?: string;
   /** Default: a new id. An existing evaluation continues, or its outputs are scored again. */
   readonly id?: string;
+  /** Runs a task or a judge that can write, with its real effects. Default false: the evaluation throws InputInvalid. */
+  readonly allowWrites?: boolean;
   /** Ends the wait with its reason. The batch continues. */
   readonly signal?: AbortSignal;
 }
@@ -48,6 +50,7 @@ const OPTIONS = {
   min: true,
   compare: true,
   id: true,
+  allowWrites: true,
   signal: true,
 } as const;
 
