@@ -652,6 +652,22 @@ export class CadreClient {
     return loadBulk().runBulk(this, 'dismiss', selection, options);
   }
 
+  /**
+   * Like {@link previewRetry}, but lists the tasks that wait because their code has reworded recorded calls. Each item
+   * has the old and the new input of those calls.
+   */
+  async previewAccept(selection: TaskSelection): Promise<BulkPreview<'accept'>> {
+    return loadBulk().previewBulk(this, 'accept', selection);
+  }
+
+  /**
+   * Accepts exactly the changes that `previewAccept` has listed, like `task.resolve` with `accept`. Safe to repeat. Check
+   * `complete` of the result. Throws InputInvalid if the token is not from this selection and team.
+   */
+  async accept(selection: TaskSelection, options: bulk.BulkOptions): Promise<BulkReport<'accept'>> {
+    return loadBulk().runBulk(this, 'accept', selection, options);
+  }
+
   /** Returns a task with its forks and the tasks that resumed it, starting at the oldest. Needs no worker. */
   family(id: string): Promise<TaskLineage> {
     return readLineage(this.temporal, id);

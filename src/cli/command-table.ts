@@ -132,6 +132,11 @@ const GROUPS: Readonly<Record<string, Commands>> = {
       description: 'retry the steps and compensations of a selection that wait for a person',
       load: async () => (await import('../features/bulk/cli/retry.js')).retryCommand,
     },
+    accept: {
+      usage: '[options]',
+      description: 'continue the tasks of a selection whose calls a deployment has reworded',
+      load: async () => (await import('../features/bulk/cli/accept.js')).acceptCommand,
+    },
     dismiss: {
       usage: '[options] [id]',
       description: 'end turns that wait only for their users, and keep their work',

@@ -74,6 +74,7 @@ export type { CallsOptions, StepCall } from './task/step-calls';
 export type { PromptMessage, PromptPart } from '../core/prompts/prompt-message';
 export type { TimelineSpan } from '../core/timeline/span';
 export type { AgentQuestion, ApprovalQuestion, StepQuestion } from './task/step-question';
+export type { ChangedCall } from '../core/delegation/changed-call';
 export type { PendingStep, TaskDescription } from './task/task-description';
 export { TaskFailedError } from './task/task-failed-error';
 export type { SendOptions, SentMessage } from './task/send-message';

@@ -1,12 +1,26 @@
 // Functions that run again: after a deployment, in a fork, and in the retry of a row.
+import { z } from 'zod';
 import type { RunContext } from '../../src/activities/run/run-context';
+import { defineTask } from '../../src/activities/tasks/define-task';
+import type { TaskHandle } from '../../src/assembly/task-handle';
 import type { BatchHandle } from '../../src/features/batch/client/batch-handle';
-import type { CadreError } from '../../src/core/errors/failures';
+import { hashChanges } from '../../src/core/delegation/acceptance';
+import type { CadreError, FailureInfo } from '../../src/core/errors/failures';
 import { until } from '../support/cli';
-import { book, broken, lead, mail, stepIs, useStage, world } from './stage';
+import { book, broken, echo, lead, mail, stepIs, useStage, world } from './stage';
 import { rowTaskId } from '../../src/core/task/rows';
 
-const { start, end, client, batchId } = useStage({ cache: '0' });
+type Run = (context: RunContext) => Promise<unknown>;
+type Caller = (context: Pick<RunContext, 'call'>) => Promise<unknown>;
+
+let runInner: Run;
+const inner = defineTask({
+  name: 'inner',
+  description: 'Runs a part of the test',
+  input: z.null(),
+  run: (_input, context) => runInner(context),
+});
+const { start, end, client, batchId } = useStage({ cache: '0', tasks: [inner] });
 
 const signing =
   (item: string) =>
@@ -35,6 +49,235 @@ test('changed code waits for a person, and continues by itself after a rollback'
   world.run = signing('room');
   expect(await end(task)).toEqual(['room done', 'Ada']);
   expect(world.log).toEqual(['room']);
+});
+
+describe('the decision `accept`', () => {
+  const accept = (task: TaskHandle<unknown>, step = 'run') =>
+    // The step is not parked while it checks its code again.
+    until(() =>
+      task.resolve(step, 'accept', 'reworded').then(
+        () => true,
+        (error: CadreError) => (error.type === 'NotParked' ? false : Promise.reject(error)),
+      ),
+    );
+  async function readChanges(task: TaskHandle<unknown>): Promise<unknown[]> {
+    let calls: Awaited<ReturnType<typeof task.changedCalls>> = [];
+    await until(async () => (calls = await task.changedCalls()).length > 0);
+    return calls.map(({ before, now }) => [before.input, now.input]);
+  }
+  /** Starts `before`, deploys `after` while the task waits, and wakes it. */
+  async function deploy(before: Run, after: Run): Promise<TaskHandle<unknown>> {
+    const task = await start(before);
+    await stepIs(task, 'receive', 'suspended');
+    world.run = after;
+    await task.send('signed', 'Ada');
+    return task;
+  }
+
+  test.each<[string, string, (caller: Caller) => void]>([
+    ['`run`', 'run', (caller) => (world.run = caller)],
+    [
+      'a called task',
+      'inner',
+      (caller) => {
+        runInner = caller;
+        world.run = ({ call }) => call(inner, null);
+      },
+    ],
+    [
+      'an agent',
+      'lead',
+      (caller) => {
+        world.lead = (_input, context) => caller(context);
+        world.run = ({ call }) => call(lead, 'trip');
+      },
+    ],
+  ])('continues %s with the recorded result, and an undo gets the old input', async (_title, step, use) => {
+    const booking =
+      (item: string): Caller =>
+      async ({ call }) =>
+        call(broken, await call(mail, await call(book, item), { approval: true, id: 'notice' }));
+    use(booking('room'));
+    const task = await start(world.run);
+    const notice = step === 'run' ? 'notice' : `${step}.notice`;
+    await stepIs(task, notice, 'awaitingApproval');
+    use(booking('a room'));
+    await task.answer(notice, 'yes', { hash: (await task.question(notice)).hash });
+    expect(await readChanges(task)).toEqual([['room', 'a room']]);
+    await accept(task, step);
+    expect(await end(task)).toMatchObject({ message: expect.stringContaining('sold out') });
+    expect(world.log.slice(0, 4)).toEqual(['room', 'room done', 'undo room done done', 'undo room']);
+  });
+
+  test('covers all shown calls, lasts through a rollback, and covers no later change', async () => {
+    const text = (word: string): string => `${'x'.repeat(500)} ${word}`;
+    const release =
+      (word: string): Run =>
+      async ({ call, receive }) => {
+        const first = await Promise.all([
+          call(book, `${word} 1`),
+          call(book, 'same'),
+          call(book, `${word} 2`),
+        ]);
+        await call(echo, text(word));
+        for (const name of ['signed', 'paid', 'shipped']) await receive(name);
+        return first;
+      };
+    const task = await deploy(release('old'), release('new'));
+    expect(await readChanges(task)).toEqual([
+      ['old 1', 'new 1'],
+      ['old 2', 'new 2'],
+      [text('old'), text('new')],
+    ]);
+    await accept(task);
+    await stepIs(task, 'receive-2', 'suspended');
+    world.run = release('old');
+    await task.send('paid');
+    await stepIs(task, 'receive-3', 'suspended');
+    world.run = release('third');
+    await task.send('shipped');
+    expect(await readChanges(task)).toContainEqual(['old 1', 'third 1']);
+    await accept(task);
+    expect(await end(task)).toEqual(['old 1 done', 'same done', 'old 2 done']);
+    expect(world.log.toSorted()).toEqual(['old 1', 'old 2', 'same']);
+  });
+
+  test.each<[string, Caller]>([
+    ['another agent', ({ call }) => call(mail, 'room')],
+    ['no call', () => Promise.resolve()],
+    ['two calls for one', ({ call }) => Promise.all([call(book, 'suite'), call(book, 'car')])],
+    [
+      'a new call before the old one',
+      async ({ call }) => [await call(book, 'car'), await call(book, 'room')],
+    ],
+  ])('is refused if the code makes %s', async (_title, caller) => {
+    const task = await deploy(signing('room'), async (context) => [
+      await caller(context),
+      await context.receive('signed'),
+    ]);
+    await stepIs(task, 'run', 'parked');
+    await expect(accept(task)).rejects.toThrow('only calls with another input');
+    expect(world.log).toEqual(['room']);
+    await task.cancel();
+    await end(task);
+  });
+
+  test('waits for the answer to an open approval of the old input', async () => {
+    const release =
+      (item: string): Run =>
+      ({ call, receive }) =>
+        Promise.all([call(book, item, { approval: true }), receive('signed')]);
+    const task = await deploy(release('room'), release('suite'));
+    await stepIs(task, 'run', 'parked');
+    await stepIs(task, 'book', 'awaitingApproval');
+    await expect(accept(task)).rejects.toThrow('the approval of "book" is open');
+    await task.answer('book', 'yes', { hash: (await task.question('book')).hash });
+    await accept(task);
+    expect(await end(task)).toEqual(['room done', 'Ada']);
+  });
+
+  test('by selection leaves a task alone whose code has changed again since the preview', async () => {
+    const task = await deploy(signing('room'), signing('suite'));
+    const selection = { task: 'job' };
+    let preview = await client().previewAccept(selection);
+    await until(async () => (preview = await client().previewAccept(selection)).items.length > 0);
+    expect(preview.items).toMatchObject([{ id: task.id, changedCalls: [{ now: { input: 'suite' } }] }]);
+    const shown = (await stepIs(task, 'run', 'parked')).steps['run'] as { failure: FailureInfo };
+    world.run = signing('castle');
+    await task.resolve('run', 'retry').catch(() => undefined);
+    await until(async () => JSON.stringify(await task.changedCalls()).includes('castle'));
+    const report = await client().accept(selection, { token: preview.token });
+    expect(report.counts.requested).toBe(0);
+    await expect(task.acceptChanges('run', hashChanges(shown.failure), '')).rejects.toMatchObject({
+      type: 'NotParked',
+    });
+    await task.cancel();
+    await end(task);
+  });
+
+  test('holds in the retry of a row, which repeats no accepted call', async () => {
+    const release =
+      (greeting: string): Run =>
+      async ({ call, receive }) => [
+        await call(mail, greeting),
+        await receive('signed'),
+        await call(broken, 'car'),
+      ];
+    world.run = release('hello');
+    const options = { task: 'job', rows: [{}], id: batchId() };
+    const batch = await client().batch(options);
+    const row = client().task(rowTaskId(batch.id, 1));
+    await stepIs(row, 'receive', 'suspended');
+    world.run = release('good day');
+    await until(() =>
+      row.send('signed').then(
+        () => true,
+        () => false,
+      ),
+    );
+    await accept(row);
+    expect(await ended(batch)).toMatchObject({ failed: 1 });
+    world.isBroken = false;
+    expect(await ended(await client().batch({ ...options, retryFailed: true }))).toMatchObject({ failed: 0 });
+    expect(world.log).toEqual(['hello', 'undo car']);
+  });
+});
+
+describe('`stream` in `run`', () => {
+  async function readParts(task: TaskHandle<unknown>, from?: string) {
+    const parts = [];
+    for await (const part of task.parts({ from })) if (part.type === 'text') parts.push(part);
+    return parts;
+  }
+
+  test('gives each value once and in order, although each pass replays, and uses no step', async () => {
+    const long = 'x'.repeat(2000);
+    runInner = ({ stream }) => Promise.resolve(stream('inside'));
+    const task = await start(async ({ call, stream }) => {
+      for (const round of [1, 2]) {
+        stream('again');
+        stream({ type: 'data-progress', id: 'bar', data: round });
+        await call(echo, round);
+      }
+      await call(inner, null);
+      stream(long);
+      throw new Error('The end');
+    });
+    const parts = await readParts(task);
+    expect(parts.map(({ step, text, data }) => [step, data ?? text])).toEqual([
+      ['run', 'again'],
+      ['run', { type: 'data-progress', id: 'bar', data: 1 }],
+      ['run', 'again'],
+      ['run', { type: 'data-progress', id: 'bar', data: 2 }],
+      ['inner', 'inside'],
+      ['run', long],
+    ]);
+    expect(parts[3]?.block).toBe(parts[1]?.block);
+    expect(await readParts(task, parts[2]?.cursor)).toEqual(
+      parts.slice(3).map((part) => ({ ...part, cursor: expect.any(String) })),
+    );
+    await end(task);
+    expect(Object.keys((await task.describe()).state.steps)).toEqual(['run', 'echo', 'echo-2', 'inner']);
+  });
+
+  test('repeats nothing after a wait for changed code', async () => {
+    const release =
+      (item: string): Run =>
+      async ({ call, receive, stream }) => {
+        stream('booking');
+        await call(book, item);
+        stream('waiting');
+        stream(`signed by ${await receive<string>('signed')}`);
+      };
+    const task = await start(release('room'));
+    await stepIs(task, 'receive', 'suspended');
+    world.run = release('suite');
+    await task.send('signed', 'Ada');
+    await stepIs(task, 'run', 'parked');
+    world.run = release('room');
+    await task.resolve('run', 'retry').catch(() => undefined);
+    expect((await readParts(task)).map(({ text }) => text)).toEqual(['booking', 'waiting', 'signed by Ada']);
+  });
 });
 
 describe('a deployment that adds calls before a wait', () => {

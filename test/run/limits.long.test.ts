@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { defineTask } from '../../src';
 import type { RunContext } from '../../src/activities/run/run-context';
 import { CALLS_MAXIMUM } from '../../src/core/delegation/call-limits';
+import { until } from '../support/cli';
 import { rounds } from '../support/size';
 import { echo, mail, useStage } from './stage';
 
@@ -12,7 +13,6 @@ const inner = defineTask({
   input: z.null(),
   run: (_input, { call }) => call(echo, 'x'.repeat(5000)),
 });
-const messageOf = (error: unknown): string => (error as Error).message;
 
 describe('in sequence', () => {
   const stage = useStage({ runEvents: rounds(400, 4000) });
@@ -42,7 +42,11 @@ describe('in parallel', () => {
     const many = (length: number) =>
       start(async ({ call }) => (await Promise.all(Array.from({ length }, () => call(inner, null)))).length);
     expect(await end(await many(count))).toBe(count);
-    expect(messageOf(await end(await many(501)))).toContain('at most 1000 calls');
+    const full = await many(501);
+    await until(async () => (await full.describe()).state.phase.kind === 'needsAttention', 500_000);
+    expect((await full.describe()).state.phase).toMatchObject({ failure: { type: 'TaskFull' } });
+    await full.cancel();
+    await end(full);
   }, 600_000);
 
   test.each([

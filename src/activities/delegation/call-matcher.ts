@@ -43,6 +43,8 @@ export class CallMatcher {
   private readonly numbers = new Map<string, number>();
   /** Recorded calls that the caller has not repeated yet, by key. */
   private readonly unmatched = new Map<string, CallRecord[]>();
+  /** Recorded calls whose change a person has accepted. */
+  private readonly accepted: readonly CallRecord[];
 
   /** `prefix`: start of the ids of the calls. `untrusted`: the first step whose untrusted output the caller has. */
   constructor(
@@ -52,6 +54,7 @@ export class CallMatcher {
     private untrusted?: string,
   ) {
     this.ids = new Set([caller, ...recorded.map(({ id }) => id)]);
+    this.accepted = recorded.filter(({ firstKey }) => firstKey !== undefined);
     for (const record of recorded)
       this.unmatched.set(record.key, [...(this.unmatched.get(record.key) ?? []), record]);
   }
@@ -186,6 +189,13 @@ export class CallMatcher {
     );
   }
 
+  /** Counts the new call `step` as a repeat of `record`. */
+  replace(step: Step, record: CallRecord): void {
+    this.added.splice(this.added.indexOf(step), 1);
+    this.ids.delete(step.id);
+    this.take(record);
+  }
+
   /** Returns `CallOrigin.untrusted` for a new call. `trusted: false` names the caller, if it has no other untrusted step. */
   private findUntrusted(trusted: boolean | undefined): string | undefined {
     return trusted ? undefined : (this.untrusted ?? (trusted === false ? this.caller : undefined));
@@ -218,6 +228,8 @@ export class CallMatcher {
     const key = hashText(canonicalJson(identity));
     const record = this.takeNext(key, origin.place !== undefined);
     if (record !== undefined && !record.spare) return { id: record.id, record };
+    const rolledBack = record === undefined ? this.findRolledBack(key) : undefined;
+    if (rolledBack !== undefined) return this.take(rolledBack);
     const known = record?.id ?? this.correctId(name);
     // The task leaves out the calls of a model that do not fit.
     if (known === undefined && origin.place === undefined && this.count >= CALLS_MAXIMUM)
@@ -235,6 +247,11 @@ export class CallMatcher {
       (record) => this.hasPrerequisites(record) && (isFromModel || !isSilentSpare(record)),
     );
     return index < 0 ? undefined : records.splice(index, 1)[0];
+  }
+
+  /** Returns the next unrepeated call that had `key` before a person accepted a change. */
+  private findRolledBack(key: string): CallRecord | undefined {
+    return this.accepted.find((one) => one.firstKey === key && this.unmatched.get(one.key)?.includes(one));
   }
 
   private hasPrerequisites({ prerequisites = [] }: CallRecord): boolean {

@@ -5,6 +5,8 @@ import { canonicalJson, shownJson } from '../../core/values/json';
 import { type Step, stepActor } from '../../core/task/plan';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
+import { countOf } from '../../core/text/count-of';
+import { type CallPair, storeChanges } from './call-pairs';
 
 /** Returns the error for a caller that made the calls `added` instead of `missing`. `otherwise`: what it did if it made none. */
 export async function codeChanged(
@@ -17,14 +19,30 @@ export async function codeChanged(
   const same = added.find((step) => stepActor(step) === missing.agent);
   const [other] = added;
   let difference = other === undefined ? otherwise : `it now calls ${stepActor(other)}`;
-  if (same !== undefined) {
-    const before = missing.input && (await load(artifacts, missing.input));
-    difference = firstDifference(before, same.input, 'input') ?? 'its `id` or `instruction` has changed';
-  }
-  return new CadreError(
-    'CodeChanged',
-    `${who} does not repeat its call "${missing.id}" (${missing.agent}): ${difference}`,
-  );
+  if (same !== undefined) difference = await describeDifference(missing, same, artifacts);
+  return new CadreError('CodeChanged', `${formatMissing(who, missing)}: ${difference}`);
+}
+
+/** Returns the error for a caller that has only reworded calls. A person can accept its `changes`. */
+export async function callsReworded(
+  who: string,
+  pairs: readonly [CallPair, ...CallPair[]],
+  artifacts: ArtifactStore,
+): Promise<CadreError> {
+  const [{ record, step }] = pairs;
+  const difference = await describeDifference(record, step, artifacts);
+  const others = pairs.length === 1 ? '' : `. It has also changed ${countOf(pairs.length - 1, 'other call')}`;
+  const details = { changes: await storeChanges(pairs, artifacts) };
+  return new CadreError('CodeChanged', `${formatMissing(who, record)}: ${difference}${others}`, { details });
+}
+
+function formatMissing(who: string, { id, agent }: CallRecord): string {
+  return `${who} does not repeat its call "${id}" (${agent})`;
+}
+
+async function describeDifference(record: CallRecord, step: Step, artifacts: ArtifactStore): Promise<string> {
+  const before = record.input && (await load(artifacts, record.input));
+  return firstDifference(before, step.input, 'input') ?? 'its `id` or `instruction` has changed';
 }
 
 function firstDifference(before: unknown, now: unknown, path: string): string | undefined {

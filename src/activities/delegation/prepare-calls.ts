@@ -25,12 +25,12 @@ export interface CallDependencies {
 const WRITES_AT_ONCE = 32;
 const INLINE_DEPTH = 50;
 
-/** Throws CallInvalid or AgentUnknown. `inlineBytes`: the largest inline input for each index of `added`. */
+/** Throws CallInvalid, AgentUnknown or TaskFull. `inlineBytes`: the largest inline input for each index of `added`. */
 export async function prepareCalls(
   added: readonly Step[],
   dependencies: CallDependencies,
   inlineBytes: (index: number) => number,
-): Promise<Pick<Suspension, 'calls' | 'policies'>> {
+): Promise<Pick<Suspension, 'calls' | 'policies' | 'parksAtLimit'>> {
   const { agents, artifacts } = dependencies;
   const ofAgents = added.filter(hasAgent);
   const policies = policiesOf(ofAgents.flatMap(agentsOf), agents);
@@ -66,7 +66,7 @@ export async function prepareCalls(
   // The task leaves out the calls of a model that do not fit.
   const bytes = jsonBytes(calls.filter((step) => !isModelCall(step)));
   if (bytes > STEPS_MAXIMUM_BYTES) throw callsTooLarge(bytes);
-  return { calls, policies };
+  return { calls, policies, ...(calls.length > 0 && { parksAtLimit: true }) };
 }
 
 /** Returns the step of a called task with its parsed input. An invalid input fails the step later, so that the caller can catch that. */

@@ -54,7 +54,7 @@ export function localTeam(options: LocalTeamOptions): LocalTeam {
   }
   return {
     agents,
-    pass: passActivity(options),
+    pass: passActivity({ ...options, dropsOutput: true }),
     // The record of the task has a single writer, so its decisions need no election.
     assign: assignActivity({
       ...options,

@@ -25,10 +25,16 @@ export interface PassDependencies extends CallDependencies {
   readonly tasks: ReadonlyMap<string, Task>;
   /** Default: a new cache. */
   readonly functions?: FunctionCache;
+  /** True if the values of `stream` have no reader, as in a batch. */
+  readonly dropsOutput?: boolean;
 }
+
+/** Size in bytes up to which the streamed values of a pass stay in history. */
+const STREAMED_INLINE_BYTES = 512;
 
 export function passActivity({
   functions = new FunctionCache(),
+  dropsOutput = false,
   ...dependencies
 }: PassDependencies): PassActivity {
   const { artifacts, tasks } = dependencies;
@@ -44,9 +50,16 @@ export function passActivity({
       const problem = await deliveries.execute();
       if (problem !== undefined) throw new CadreError('CodeChanged', problem);
       const outcome = await reportPass(running, deliveries, request.position, dependencies, log);
+      const values = running.output.take();
+      const isShown = values.length > 0 && !dropsOutput;
+      const streamed = isShown ? await store(artifacts, values, STREAMED_INLINE_BYTES) : undefined;
       const token = outcome.output || outcome.failure ? undefined : functions.keep(running);
       const { receipts } = deliveries;
-      return { ...outcome, ...omitUndefined({ token }), ...(receipts.length === 0 ? {} : { receipts }) };
+      return {
+        ...outcome,
+        ...omitUndefined({ token, streamed }),
+        ...(receipts.length === 0 ? {} : { receipts }),
+      };
     } catch (error) {
       if (error instanceof KeyNeeded) return { needsKey: error.key };
       const denied = toDeniedFailure(error);
@@ -92,9 +105,16 @@ function orUndefined(list: string[]): string[] | undefined {
 }
 
 function toFailedPass(error: unknown, parks: Pick<FailureInfo, 'needsPerson'> = {}): PassOutcome {
-  const { type, message } = failureInfo(toApplicationFailure(error));
+  const { type, message, changes } = failureInfo(toApplicationFailure(error));
   const causes = listAggregatedErrors(error).map((cause) => failureInfo(cause).message);
   return {
-    failure: { type, message: appendCauses(message, causes), final: true, ...parks, ...errorFields(error) },
+    failure: {
+      type,
+      message: appendCauses(message, causes),
+      final: true,
+      ...parks,
+      ...omitUndefined({ changes }),
+      ...errorFields(error),
+    },
   };
 }

@@ -2,6 +2,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Duration } from '@temporalio/common';
 import type { Answer, Question } from '../questions/ask';
 import type { CallAgent, MapTask } from '../delegation/call';
+import type { StreamedPart } from '../../core/streams/ui-part';
 import type { ScopeFields } from '../../core/task/task-scope';
 
 /**
@@ -24,6 +25,11 @@ export interface RunContext extends ScopeFields {
   ) => Promise<Omit<Answer, 'at'>>;
   /** Resolves to the data of the next message from `task.send(name, data)`. Rejects with MessageTimedOut. */
   readonly receive: <Data = unknown>(name: string, options?: ReceiveOptions<Data>) => Promise<NoInfer<Data>>;
+  /**
+   * Shows a text or a part to readers of the task (`--follow`, `task.parts()`), as the `stream` of an agent does. Readers
+   * get each value once and in order, when the function next waits or ends. It uses no step. Throws for an invalid part.
+   */
+  readonly stream: (value: string | StreamedPart) => void;
   /** Returns the recorded time at which the function got its latest result, in ms since 1970. */
   readonly now: () => number;
   /** Returns a number from 0 to below 1. The sequence is the same in each replay. Do not use it for secrets. */

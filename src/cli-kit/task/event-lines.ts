@@ -1,7 +1,7 @@
 import type { PendingStep } from '../../client/task/task-description';
 import { LEADER_WORK } from '../../core/naming/names';
 import { oneLine } from '../../core/text/one-line';
-import { answerCommand, isCodeChanged, resolveCommand } from '../../core/task/details';
+import { answerCommand, formatSpecialWait, resolveCommand } from '../../core/task/details';
 import { SAVE_STEP } from '../../core/crdt/saving/saves';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { EventFormatter, whoOf } from '../../format/event';
@@ -129,9 +129,9 @@ function commandFor(id: string, event: LoggedTaskEvent): string | undefined {
   return parked ? resolveCommand(id, event.step) : undefined;
 }
 
-/** Returns advice on the waits that `event` starts: for a message, a timer or a rollback. */
+/** Returns advice on the waits that `event` starts: for a message, a timer, a rollback or a decision at a limit. */
 function waitAdvice(id: string, event: LoggedTaskEvent): string[] {
-  if (event.type === 'stepParked' && isCodeChanged(event.failure))
+  if (event.type === 'stepParked' && formatSpecialWait(event.failure) !== undefined)
     return [fixFor(event.failure.type, { task: id, step: event.step }) ?? ''];
   const waits = event.type === 'stepSuspended' ? event.calls.flatMap(({ wait }) => wait ?? []) : [];
   const commands = waits.flatMap(({ message }) => (message === undefined ? [] : [sendCommand(id, message)]));

@@ -1,4 +1,5 @@
 import { Argument, type Command } from 'commander';
+import { waitsAtLimit } from '../../core/delegation/full-task';
 import { CadreError } from '../../core/errors/failures';
 import { RESOLUTIONS, type Resolution } from '../../core/saga/compensation-stack';
 import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
@@ -20,13 +21,14 @@ export function sagaResolveCommand(saga: Command, execute: Execute): void {
     withWorkerOptions(
       saga
         .command('resolve')
-        .description('retry, skip or fail a step (or its compensation) that has run out of attempts')
+        .description('decide about a step (or its compensation) that cannot continue')
         .argument('<id>', 'id of the task or saga')
         .argument('<step>', 'id of the step that failed or could not be undone')
         .addArgument(
-          new Argument('<how>', 'try it again, continue without it, or undo the steps before it').choices(
-            RESOLUTIONS,
-          ),
+          new Argument(
+            '<how>',
+            'try it again, continue without it, undo the steps before it, or accept its reworded calls',
+          ).choices(RESOLUTIONS),
         )
         .option('--note <text>', 'reason, recorded in the log', ''),
     ),
@@ -46,8 +48,11 @@ async function resolve(
   }
   await withRepairWorker(session, output, { ids: [id], worker: flags.worker }, async (hasOwnWorker) => {
     if (!hasOwnWorker) await warnIfAnswerWaits(session, id, output);
-    await session.client.task(id).resolve(step, how, flags.note);
-    output.confirm(`${displayStep(step)} ${THEN[how]}. See cadre saga show ${id}.`);
+    const task = session.client.task(id);
+    const keeps = how === 'skip' && waitsAtLimit((await task.describe()).state, step);
+    await task.resolve(step, how, flags.note);
+    const then = keeps ? 'ends without a result; the completed steps stay' : THEN[how];
+    output.confirm(`${displayStep(step)} ${then}. See cadre saga show ${id}.`);
   });
   output.value({ task: id, step, how, note: flags.note });
   return EXIT.done;
@@ -56,10 +61,12 @@ async function resolve(
 const WHY = {
   skip: 'the step stays as it is',
   fail: 'the step certainly had no effect',
+  accept: 'the recorded calls still count',
 } as const satisfies Record<Exclude<Resolution, 'retry'>, string>;
 
 const THEN = {
   retry: 'is tried again',
   skip: 'is skipped; the other steps continue',
   fail: 'fails; the steps before it are undone',
+  accept: 'continues with the results of its recorded calls',
 } as const satisfies Record<Resolution, string>;

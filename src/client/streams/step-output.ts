@@ -7,6 +7,7 @@ import type {
   AnswerItem,
   DataItem,
   ItemBatch,
+  RunValue,
   StreamEntry,
   StreamItem,
   TextKind,
@@ -15,6 +16,7 @@ import type {
 } from '../../core/streams/entry';
 import { limitValue } from '../../core/streams/items';
 import type { TaskPart } from '../../core/streams/part';
+import type { StreamedPart } from '../../core/streams/ui-part';
 
 type Without<Part, Key extends string> = Part extends unknown ? Omit<Part, Key> : never;
 
@@ -54,6 +56,8 @@ export class StepOutput {
 
   /** The JSON of the latest data part of each block. */
   private readonly data = new Map<string, string>();
+  /** The amounts that a task's function has streamed. `parts` counts those without an id. */
+  private readonly streamed = { characters: 0, parts: 0 };
 
   /** `isChat`: true if the reader gets the accepted items, in place of their parts. */
   constructor(private readonly isChat = false) {}
@@ -83,6 +87,23 @@ export class StepOutput {
           'retry',
         )
       : this.addAll([], items);
+  }
+
+  /** Adds the values of one pass of a task's function. The log has each value once. */
+  addValues(step: string, values: readonly RunValue[]): PartBody[] {
+    const items = values.map((value): StreamItem => {
+      if (typeof value !== 'string') return { type: 'data', id: this.nameBlock(step, value), part: value };
+      const at = this.streamed.characters;
+      this.streamed.characters += value.length;
+      return { type: 'output', id: step, at, text: value };
+    });
+    return this.addAll([], items);
+  }
+
+  /** A part replaces an earlier one with the same type and id. */
+  private nameBlock(step: string, part: StreamedPart): string {
+    const id = 'id' in part && !part.transient ? part.id : undefined;
+    return `${step}/${part.type}/${id === undefined ? (this.streamed.parts += 1) : `id/${id}`}`;
   }
 
   /** Ends the current activity. Adds the missing parts of its `recorded` calls, and discards half answers. */

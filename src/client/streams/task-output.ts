@@ -105,6 +105,18 @@ export class TaskOutput {
     this.startedAt ||= event.time;
     this.time = Math.max(this.time, event.time);
     this.fold.next(event);
+    return [...(await this.showStreamed(event)), ...(await this.showEvent(event, isFirst))];
+  }
+
+  /** Returns the values that a task's function has streamed before `event`. */
+  private async showStreamed(event: LoggedTaskEvent): Promise<SourcedPart[]> {
+    if (!('streamed' in event) || event.streamed === undefined) return [];
+    const { step, streamed } = event;
+    const bodies = this.outputOf(step).addValues(step, await load(this.artifacts, streamed));
+    return [...this.change(step, 'started'), ...this.of(step, bodies)];
+  }
+
+  private async showEvent(event: LoggedTaskEvent, isFirst: boolean): Promise<SourcedPart[]> {
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- most events produce no part.
     switch (event.type) {
       case 'stepScheduled':

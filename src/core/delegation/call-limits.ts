@@ -18,6 +18,7 @@ const RESERVED_BYTES = 20 * 1024;
 const ESTIMATED_STEP_BYTES = 1024;
 /** Requests do not report room for more calls than this. */
 const REPORTED_ROOM_MAXIMUM = 200;
+const ADVICE = 'Use a `schedule` for work that repeats, and `map` or `cadre batch` for many items';
 
 export const LIMIT_REASONS: Readonly<Record<CallLimit, string>> = {
   size: 'the task has no room for more steps',
@@ -30,25 +31,36 @@ export function inlineBytesAt(position: number): number {
 }
 
 export function tooManyCalls(): CadreError {
-  return new CadreError(
-    'CallInvalid',
-    `Expected at most ${CALLS_MAXIMUM} calls and waits in a task, got more: run the items as rows of a batch, with \`map\`, \`cadre batch\` or \`client.batch()\``,
-  );
+  return taskFull(`Expected at most ${CALLS_MAXIMUM} calls and waits in a task, got more`);
 }
 
 export function callsTooLarge(bytes: number): CadreError {
-  return new CadreError(
-    'CallInvalid',
-    `Expected the options of all calls to have at most ${STEPS_MAXIMUM_BYTES} bytes, got ${bytes}: move long text from \`instruction\` into the input, or use a batch`,
+  return taskFull(
+    `Expected the options of all calls to have at most ${STEPS_MAXIMUM_BYTES} bytes, got ${bytes}: move long text from \`instruction\` into the input`,
   );
 }
 
-/** Returns the error if `caller` may not add these steps. */
+/** Returns the error of a model that lacked the room to finish its work. */
+export function noRoomForWork({ message }: CadreError): CadreError {
+  return new CadreError('TaskFull', `The task has no room for more steps. ${ADVICE}. ${message}`);
+}
+
+function taskFull(problem: string): CadreError {
+  return new CadreError('TaskFull', `${problem}. ${ADVICE}`);
+}
+
+/** Returns the error if `caller` may not add these steps. `parksAtLimit`: the field of its suspension. */
 export function callsProblem(
   state: TaskState,
   caller: string,
   added: readonly Step[],
+  parksAtLimit = false,
 ): CadreError | undefined {
+  const problem = findProblem(state, caller, added);
+  return problem?.type === 'TaskFull' && !parksAtLimit ? invalid(problem.message) : problem;
+}
+
+function findProblem(state: TaskState, caller: string, added: readonly Step[]): CadreError | undefined {
   if (added.length === 0) return undefined;
   const fresh = added.filter(({ id }) => callStep(state, id)?.call?.by !== caller);
   const all = [...(state.plan?.steps ?? []), ...fresh];

@@ -6,6 +6,7 @@ import type { FailureInfo } from '../errors/failures';
 import type { Stored } from '../values/stored';
 import type { Suspension } from '../task/activity-payloads';
 import type { TaskEvent } from '../event-log/event';
+import type { RunValue } from '../streams/entry';
 import type { AgentStep } from '../task/plan';
 import { type TaskState, stepState } from '../event-log/state';
 import { failureEvent, suspensionEvent } from '../event-log/step-events';
@@ -49,6 +50,8 @@ export interface Replay extends CallerState, TaskScope {
 export type Receipt = { readonly id: string; readonly step: string; readonly problem?: string };
 
 export interface PassOutcome extends SourceField {
+  /** Present if the function has streamed in this pass. */
+  readonly streamed?: Stored<readonly RunValue[]>;
   /** Present if the worker does not know the token. The pass has done nothing. */
   readonly missed?: true;
   /** Hash of the key that a called task needs before it starts. The pass has done nothing. */
@@ -114,9 +117,25 @@ export function isAbandoned(state: TaskState, step: string): boolean {
 export function passEvents(
   state: TaskState,
   step: string,
+  { streamed, ...outcome }: PassOutcome,
+): TaskEvent[] {
+  const events = isOver(state, step) ? [] : listOutcomeEvents(state, step, outcome);
+  // A parked function repeats its pass, and streams the same values again.
+  if (streamed === undefined || events.some(({ type }) => type === 'stepParked')) return events;
+  const first = events.find((event) => 'step' in event && event.step === step);
+  return events.map((event) => (event === first ? { ...event, streamed } : event));
+}
+
+/** Returns true if a pass that was under way has no effect. A person may have ended `run` at the task's limit. */
+function isOver(state: TaskState, step: string): boolean {
+  return stepState(state, step).kind === 'completed' || (step !== RUN_STEP && isAbandoned(state, step));
+}
+
+function listOutcomeEvents(
+  state: TaskState,
+  step: string,
   { receipts = [], suspension, output, failure, needsKey, ...thrown }: PassOutcome,
 ): TaskEvent[] {
-  if (step !== RUN_STEP && isAbandoned(state, step)) return [];
   if (needsKey !== undefined) return state.queue ? [] : [{ type: 'queueRequested', key: needsKey }];
   const events = receipts.flatMap((receipt) => receiptEvents(state, receipt));
   if (suspension !== undefined) {
@@ -131,7 +150,7 @@ export function passEvents(
 
 /** Returns the events of a pass that could not run. The function is not at fault, so the task is not undone. */
 export function lostPassEvents(state: TaskState, step: string, failure: FailureInfo): TaskEvent[] {
-  return step !== RUN_STEP && isAbandoned(state, step) ? [] : [{ type: 'stepParked', step, failure }];
+  return isOver(state, step) ? [] : [{ type: 'stepParked', step, failure }];
 }
 
 function receiptEvents({ mailbox }: TaskState, { id, step, problem }: Receipt): TaskEvent[] {

@@ -20,6 +20,7 @@ const NOT_REASSIGNABLE: readonly FailureType[] = [
   'OutcomeUnknown',
   'RecordsMissing',
   'BudgetReached',
+  'TaskFull',
 ];
 
 /** Returns the failure of a step that neither another agent nor the leader can complete. */

@@ -43,6 +43,7 @@ export function failureInfo(error: unknown): FailureInfo {
       ...(began ? { began } : {}),
       ...shortField(type, cause.details?.[0]),
       ...needsPersonField(type, cause.details?.[0]),
+      ...changesField(type, cause.details?.[0]),
       ...usageField(cause.details?.at(-1)),
       ...repeatedField(cause.details?.at(-1)),
       ...readErrorFields(cause.details?.at(-1)),
@@ -58,7 +59,8 @@ export function failureInfo(error: unknown): FailureInfo {
   if (cause instanceof CancelledFailure) return { type: 'Cancelled', message: 'Cancelled' };
   if (isCadreError(cause)) {
     const { type, message, retryable, details } = cause;
-    return { type, message, ...(retryable ? {} : { final: true }), ...shortField(type, details) };
+    const fields = { ...shortField(type, details), ...changesField(type, details) };
+    return { type, message, ...(retryable ? {} : { final: true }), ...fields };
   }
   if (cause instanceof Error) return { type: cause.name, message: messageOf(cause) };
   return { type: 'Error', message: textOf(cause) };
@@ -73,6 +75,12 @@ function needsPersonField(
   if (type === ('KnowledgeNotMigrated' satisfies FailureType)) return { needsPerson: true };
   const isOfStore = DAMAGED.includes(type) || Object.hasOwn(STORES, String(type));
   return isOfStore && valueAt(details, ['needsPerson']) === true ? { needsPerson: true } : {};
+}
+
+/** Returns the field `changes` of a CodeChanged failure whose calls a person can accept. */
+function changesField(type: string | null | undefined, details: unknown): Pick<FailureInfo, 'changes'> {
+  const changes = type === ('CodeChanged' satisfies FailureType) ? valueAt(details, ['changes']) : undefined;
+  return Array.isArray(changes) ? { changes } : {};
 }
 
 /** Returns the field `short` of a BudgetReached failure, or an empty object for other failures. */

@@ -4,8 +4,9 @@ import type { Question } from './details';
 import { type TaskState, resolutionsOf, undoStep } from '../event-log/state';
 import { formatUndoSuffix } from '../saga/failed-undos';
 
-/** A retry after these failures may repeat an effect, or overrules the answer of a person. */
+/** A retry after these failures may repeat an effect, overrules the answer of a person, or cannot help. */
 const DECIDED_SINGLY: readonly string[] = [
+  'TaskFull',
   'OutcomeUnknown',
   'RecordsMissing',
   'ApprovalRefused',

@@ -8,7 +8,9 @@ import type { FailureInfo, FailureType } from '../errors/failures';
 import { assertNever } from '../values/json';
 import { oneLine } from '../text/one-line';
 import type { Step } from './plan';
-import { RESOLUTIONS, type Resolution, hasFailedUndo } from '../saga/compensation-stack';
+import { type Resolution, hasFailedUndo } from '../saga/compensation-stack';
+import { findAcceptObstacle } from '../delegation/acceptance';
+import { isTaskFull, waitsAtLimit } from '../delegation/full-task';
 import {
   type StepState,
   type TaskPhase,
@@ -235,19 +237,29 @@ function listStepQuestions(state: TaskState): Question[] {
   });
 }
 
-/** Returns the choices for a parked step. Skipping the function `run` would end the task without its result. */
+/** Returns the choices for a parked step. */
 function resolutionsFor(state: TaskState, step: string): readonly Resolution[] {
-  if (pivotPassed(state)) return ONWARD;
-  return planStep(state, step)?.run === undefined ? RESOLUTIONS : ['retry', 'fail'];
+  const accept: Resolution[] = findAcceptObstacle(state, step) === undefined ? ['accept'] : [];
+  if (pivotPassed(state)) return [...ONWARD, ...accept];
+  // Skipping the function `run` ends the task without its result. Only a full task has no better way to keep its work.
+  const maySkip = planStep(state, step)?.run === undefined || waitsAtLimit(state, step);
+  return maySkip ? ['retry', 'skip', 'fail', ...accept] : ['retry', 'fail', ...accept];
 }
 
-/** Returns true if a caller is parked because it does not repeat its calls. It continues after a rollback. */
+/** Returns true if a caller is parked because it does not repeat its calls. It continues after a rollback or `accept`. */
 export function isCodeChanged({ type }: FailureInfo): boolean {
   return type === ('CodeChanged' satisfies FailureType);
 }
 
+/** Returns why a parked step waits, if that is not the end of its attempts. */
+export function formatSpecialWait(failure: FailureInfo): string | undefined {
+  if (isTaskFull(failure)) return 'waits at the limit of its task';
+  if (failure.changes !== undefined) return 'has changed its calls';
+  return isCodeChanged(failure) ? 'waits for a rollback of its code' : undefined;
+}
+
 function formatParked(failure: FailureInfo): string {
-  return isCodeChanged(failure) ? 'waits for a rollback of its code' : 'failed for good';
+  return formatSpecialWait(failure) ?? 'failed for good';
 }
 
 /**

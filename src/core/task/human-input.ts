@@ -22,6 +22,7 @@ import { type TaskState, isUnwinding, planStep, stepState } from '../event-log/s
 import type { ModelUsage } from '../budget/usage';
 import { voteOfTimer } from './vote';
 import { omitUndefined } from '../values/omit-undefined';
+import { keepEvents, waitsAtLimit } from '../delegation/full-task';
 import { callTimerEvents } from '../delegation/waits';
 import { lateUndoEvents } from '../saga/early-undo';
 
@@ -31,7 +32,7 @@ export interface HumanDecision {
   readonly how: Resolution;
   /** Reason, shown in the log. Up to 500 characters. Empty if there is none. */
   readonly note: string;
-  /** @internal Present in a bulk retry: the only wait to which the decision applies. See `waitId`. */
+  /** @internal Present after a preview: the only wait to which the decision applies. See `waitId` and `hashChanges`. */
   readonly wait?: string;
 }
 
@@ -72,11 +73,17 @@ export function isParked(state: TaskState, step: string): boolean {
   return !isUnwinding(state) && stepState(state, step).kind === 'parked';
 }
 
-/** Returns the event of a person's decision about a parked step, a failed compensation or a failed save. */
+/** Returns the events of a person's decision about a parked step, a failed compensation or a failed save. */
+export function resolvedEvents(state: TaskState, decision: HumanDecision): TaskEvent[] {
+  const event = resolvedEvent(state, decision);
+  const keeps = event.type === 'stepResolved' && event.how === 'skip' && waitsAtLimit(state, event.step);
+  return keeps ? keepEvents(state, event.step, event.note) : [event];
+}
+
 export function resolvedEvent(state: TaskState, { step, how, note, wait }: HumanDecision): TaskEvent {
   if (state.parkedSave !== undefined) return { type: 'saveResolved', how, note };
   const type = isUnwinding(state) || hasFailedUndo(state, step) ? 'compensationResolved' : 'stepResolved';
-  return { type, step, how, note, ...(wait !== undefined && { inBulk: true }) };
+  return { type, step, how, note, ...(wait !== undefined && how !== 'accept' && { inBulk: true }) };
 }
 
 /**

@@ -28,6 +28,7 @@ import type { ListApi, ShownCost } from './list-api';
 import type { MemberApi } from './member-api';
 import type { Stored } from '../../core/values/stored';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
+import type { ChangedCall } from '../../core/delegation/changed-call';
 import type { Resolution } from '../../core/saga/compensation-stack';
 import type { StoredFile } from '../../core/values/stored-file';
 import type { ThreadMessage } from '../../core/thread/message';
@@ -81,6 +82,7 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   messages(request: StepRequest & { readonly index: number }): Promise<readonly PromptMessage[]>;
   timeline(request: TaskRequest): Promise<TimelineSpan>;
   question(request: StepRequest): Promise<StepQuestion>;
+  changedCalls(request: TaskRequest): Promise<readonly ChangedCall[]>;
   /** Reads a value from the artifact store. */
   stored(request: { readonly value: Stored }): Promise<StoredValue>;
   /** The beginning of the difference between two versions of a folder. */
@@ -96,6 +98,8 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   send(request: TaskRequest & { readonly name: string; readonly data: unknown }): Promise<SentMessage>;
   say(request: StepRequest & { readonly text: string }): Promise<SaidMessage>;
   resolve(request: StepRequest & { readonly how: Resolution; readonly note: string }): Promise<void>;
+  /** `hash` identifies the changes that the page has shown. */
+  accept(request: StepRequest & { readonly hash: string; readonly note: string }): Promise<void>;
   /** `undo`: also undoes the half-done rows of a batch, and waits for that. */
   cancel(request: TaskRequest & { readonly undo?: boolean }): Promise<void>;
   /** Continues a task that reached its budget, or undoes the steps of a task that was terminated. */

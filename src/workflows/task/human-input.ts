@@ -17,7 +17,7 @@ import { CadreError, inputInvalid } from '../../core/errors/failures';
 import { canonicalJson } from '../../core/values/json';
 import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/naming/names';
 import { waitId } from '../../core/task/bulk-retry';
-import { openQuestions } from '../../core/task/details';
+import { type Question, openQuestions } from '../../core/task/details';
 import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../../core/event-log/state';
 import {
   ASKED_MEMO,
@@ -30,7 +30,7 @@ import {
   isParked,
   questionAskedEvent,
   readHumanDecision,
-  resolvedEvent,
+  resolvedEvents,
   timerEvents,
   withdrawnEvent,
 } from '../../core/task/human-input';
@@ -40,6 +40,8 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import type { TaskRecord } from '../event-log/task-record';
 import { QuestionHook } from '../hooks/question-hook';
 import { hasFailedUndo } from '../../core/saga/compensation-stack';
+import { findAcceptObstacle, hashChanges } from '../../core/delegation/acceptance';
+import { findRunningStep, waitsAtLimit } from '../../core/delegation/full-task';
 
 export class HumanInput {
   /** Number of waits for a person, a timer or a message that have ended in this run. */
@@ -137,6 +139,12 @@ export class HumanInput {
           parked.length === 0 ? 'no step does' : `${parked.map((one) => one.step).join(', ')} does`;
         throw new CadreError('NotParked', `The step "${step}" does not wait for a person; ${others}`);
       }
+      const isAboutStep = state.parkedSave === undefined && !hasFailedUndo(state, step);
+      if (how === 'accept') {
+        const obstacle = isAboutStep ? findAcceptObstacle(state, step) : 'no call has changed';
+        if (obstacle !== undefined) throw inputInvalid('`how`', `another decision, since ${obstacle}`, how);
+      }
+      if (how === 'skip' && isAboutStep && waitsAtLimit(state, step)) return resolving;
       if (state.parkedSave !== undefined && how === 'fail')
         throw inputInvalid('`how`', 'retry or skip, since only the knowledge is left', how);
       if (state.parkedSave !== undefined) return resolving;
@@ -153,26 +161,32 @@ export class HumanInput {
   }
 
   /**
-   * Validates an update like {@link checkResolving}, and refuses a bulk retry of an earlier wait. A replay must not
-   * make that check, because histories of 0.3.0 can have such a retry.
+   * Validates an update like {@link checkResolving}. Also refuses a decision about an earlier wait, and one that keeps
+   * unfinished work. A replay must not make these checks, because histories of 0.3.0 can have such a retry.
    */
   validateResolving(candidate: unknown): void {
-    const { step, wait } = this.checkResolving(candidate);
+    const { step, how, wait } = this.checkResolving(candidate);
     const { state } = this.task;
-    if (
-      wait === undefined ||
-      openQuestions(state).some((one) => one.step === step && waitId(state, one) === wait)
-    )
-      return;
+    const identify = (one: Question): string | undefined =>
+      how === 'accept' && one.kind === 'parked' ? hashChanges(one.failure) : waitId(state, one);
+    const isShown = (one: Question): boolean => one.step === step && identify(one) === wait;
     withApplicationFailure(() => {
-      throw new CadreError('NotParked', `The step "${step}" has failed again since the preview`);
+      if (wait !== undefined && !openQuestions(state).some(isShown))
+        throw new CadreError('NotParked', `The step "${step}" has failed again since the preview`);
+      const keeps = how === 'skip' && waitsAtLimit(state, step) && !hasFailedUndo(state, step);
+      const running = keeps ? findRunningStep(state, step) : undefined;
+      if (running !== undefined)
+        throw new CadreError(
+          'NotParked',
+          `The step "${running}" is still running, and \`skip\` would undo its work. Decide again when it has ended`,
+        );
     });
   }
 
   /** Resolves a parked step or compensation. */
   resolve(candidate: unknown): HumanDecision {
     const resolving = this.checkResolving(candidate);
-    this.task.record(resolvedEvent(this.task.state, resolving));
+    for (const event of resolvedEvents(this.task.state, resolving)) this.task.record(event);
     return resolving;
   }
 

@@ -38,6 +38,7 @@ import type { TaskRecord } from '../event-log/task-record';
 import { withRecheck } from '../run/timers';
 import { carriesWaits, isDraining } from './draining';
 import { callsOf } from '../../core/delegation/call-tree';
+import { waitsAtLimit } from '../../core/delegation/full-task';
 import { jsonBytes } from '../../core/values/json';
 import { separatesAgents } from '../../core/task/replacement';
 import { patched } from '../patches';
@@ -272,7 +273,8 @@ export class StepRun {
     const now = this.now();
     const wait = (): Promise<void> => this.humanInput.resolution(this.step.id, () => this.leaves());
     const hasChanged = now.kind === 'parked' && now.failure.type === ('CodeChanged' satisfies FailureType);
-    return hasChanged || this.step.run ? withRecheck(this.task, this.step, wait) : wait();
+    const mayRecover = this.step.run !== undefined && !waitsAtLimit(this.task.state, this.step.id);
+    return hasChanged || mayRecover ? withRecheck(this.task, this.step, wait) : wait();
   }
 
   private now() {

@@ -6,7 +6,7 @@ import { refusalReason } from '../../../src/client/task/send-message';
 import { fixFor } from '../../../src/core/errors/failures';
 import { taskDetails } from '../../../src/core/task/details';
 import { stepIs } from '../../run/stage';
-import { ROOT, json, sane } from '../../support/cli';
+import { ROOT, json, sane, until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { ONE_CALL } from '../../support/usage';
 
@@ -117,7 +117,7 @@ test('the views of a completed task follow its calls, and count a caller once', 
   });
 });
 
-test('changed code is a difference in a call, and its parked function offers no skip', async () => {
+test('changed code is a difference in a call, which `accept` shows and then lets stand', async () => {
   const task = await waiting('before');
   cli.folder.write('changed', '');
   try {
@@ -128,8 +128,19 @@ test('changed code is a difference in a call, and its parked function offers no 
     await task.send('signed');
     await stepIs(task, 'run', 'parked');
     expect(await printed('show', 'before')).toMatch(
-      /rollback of its code: .*\(retry \/ fail\)\n +→ Deploy the earlier/,
+      /has changed its calls: .*\(retry \/ fail \/ accept\)\n +call lead .*\n +old input: "Rome"\n +new input: "Oslo"\n +→ Deploy/,
     );
+    const selection = ['accept', '--task', 'trip'];
+    const client = await cli.client();
+    await until(async () => (await client.previewAccept({ task: 'trip' })).items.length > 0);
+    const preview = await printed(...selection);
+    expect(preview).toMatch(/ before\n +call lead .*\n +old input: "Rome"\n +new input: "Oslo"\n/);
+    const confirm = [...selection, '--yes', '--token', /--token (\w+)/.exec(preview)?.[1] ?? '', '--json'];
+    expect(json(await cli.run(confirm))).toMatchObject({
+      action: 'accept',
+      items: [{ id: 'before', step: 'run', status: 'requested' }],
+    });
+    await task.result();
   } finally {
     rmSync(join(cli.folder.path, 'changed'));
   }

@@ -25,11 +25,26 @@ test('the calls of an answer run as far as they fit, and the last call survives 
   expect(model.calls.map(({ request }) => request.tools.length)).toEqual([1, 0, 0]);
 });
 
-test('by default, a write that does not fit fails the step', async () => {
-  const clerk = makeClerk({ tools: { refund: { ...refund, onFailure: 'fail' } }, check: undefined });
-  await expect(run(makeTeam([clerk], 0), keepCalling('refund', 1))).rejects.toThrow(
-    'A call of refund did not complete',
-  );
+describe('by default, a write that does not fit makes the task wait, and undoes nothing', () => {
+  const strict = { tools: { refund: { ...refund, onFailure: 'fail' } }, check: undefined };
+  const delegate = makeClerk({ ...strict, input: refund.input });
+  const lead = { name: 'lead', instructions: 'Lead.', tools: {}, check: undefined };
+  const script: Script = (request) => {
+    if (!request.system.startsWith('Lead.')) return keepCalling('refund', 1)(request);
+    return request.turn === 1 ? calling('clerk', { order: 0 }) : 'done';
+  };
+
+  test.each([
+    ['in an agent', makeClerk(strict), 1],
+    ['if `calls` requires it', makeClerk({ calls: { refund: 2 } }), 1],
+    ['in a delegate', makeClerk({ ...lead, agents: [{ agent: delegate, trusted: true }] }), 2],
+  ])('%s', async (_title, agent, room) => {
+    await expect(run(makeTeam([agent], room), script)).rejects.toMatchObject({
+      type: 'NeedsAttention',
+      details: { failure: { type: 'TaskFull', message: expect.stringContaining('`schedule`') } },
+    });
+    expect(effects).toEqual({ refunded: [0], undone: 0 });
+  });
 });
 
 test('a person is asked only about the calls that fit', async () => {

@@ -275,7 +275,7 @@ const ROWS: readonly Row[] = [
     true,
   ),
   row(
-    'previewRetry retry task.resolve',
+    'previewRetry retry previewAccept accept task.changedCalls task.resolve',
     async (client) => {
       const task = await client.start('parks', {}, { id: 'parks' });
       await reach(task, 'needsAttention');
@@ -284,6 +284,9 @@ const ROWS: readonly Row[] = [
         () => client.previewRetry(selection),
         (found) => JSON.stringify(found).includes('"id":"parks"'),
       );
+      const preview = await client.previewAccept(selection);
+      expect(await client.accept(selection, { token: preview.token })).toMatchObject({ items: [] });
+      expect(await task.changedCalls()).toEqual([]);
       await client.retry(selection, { token });
       await until(async () => (await task.describe()).state.resolutions?.['broken'] === 1);
       await reach(task, 'needsAttention');
@@ -461,7 +464,7 @@ const ROWS: readonly Row[] = [
 /** `close` would end the client of all rows. The others are internal. */
 const UNCHECKED = [
   'close readRowLabels addToIndexOf begin'.split(' '),
-  'chatEvents retryWait update outputSource facts callReader stateOfTaskOrRow target refusal translate'
+  'chatEvents retryWait acceptChanges update outputSource facts callReader stateOfTaskOrRow target refusal translate'
     .split(' ')
     .map((name) => `task.${name}`),
 ].flat();

@@ -1,5 +1,5 @@
 /**
- * Previews and confirms a retry, a cancellation or a dismissal by selection. Each item names the task and
+ * Previews and confirms a retry, a cancellation, a dismissal or an acceptance by selection. Each item names the task and
  * the wait that the preview has shown, so a repeated confirmation finds what is left to do.
  */
 import { orLostServer } from '../../../client/connection/lost-server';
@@ -23,6 +23,7 @@ import {
   makeReport,
 } from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
+import { Accept } from './accept';
 import { Cancel } from './cancel';
 import { Dismiss } from './dismiss';
 import { Retry } from './retry';
@@ -41,8 +42,9 @@ const ITEM_TIME_LIMIT = 60_000;
 /** After these errors, every further item would wait and fail too. */
 const STOPS_ALL: readonly string[] = ['NoWorker', 'ServerUnreachable'];
 
-const ACTIONS = { retry: Retry, cancel: Cancel, dismiss: Dismiss } as const;
+const ACTIONS = { retry: Retry, cancel: Cancel, dismiss: Dismiss, accept: Accept } as const;
 export const PREVIEW_METHODS = {
+  accept: 'previewAccept',
   retry: 'previewRetry',
   cancel: 'previewCancel',
   dismiss: 'previewDismiss',

@@ -1,10 +1,11 @@
-/** The data of a retry, a cancellation or a dismissal by selection. */
+/** The data of a retry, a cancellation, a dismissal or an acceptance by selection. */
+import type { ChangedCall } from '../../../core/delegation/changed-call';
 import type { FixedSelection } from '../../../core/task/selection';
 
 export type BulkAction = 'retry' | 'cancel';
 
 /** Programs read `action`, so the default of the exported types stays {@link BulkAction}. */
-export type AnyAction = BulkAction | 'dismiss';
+export type AnyAction = BulkAction | 'dismiss' | 'accept';
 
 /** A task, or one of its steps. */
 export interface BulkItem {
@@ -15,6 +16,8 @@ export interface BulkItem {
   readonly message?: string;
   /** The command with which a person decides this item singly. */
   readonly command?: string;
+  /** Present in the preview of an acceptance. */
+  readonly changedCalls?: readonly ChangedCall[];
 }
 
 export interface LeftItem extends BulkItem {
@@ -26,13 +29,13 @@ export interface LeftItem extends BulkItem {
   readonly message: string;
 }
 
-/** The list that a retry, a cancellation or a dismissal by selection acts on. */
+/** The list that a retry, a cancellation, a dismissal or an acceptance by selection acts on. */
 export interface BulkPreview<Action = BulkAction> {
   readonly action: Action;
   /** Identifies this list, its action, its team and its selection. */
   readonly token: string;
   readonly selection: FixedSelection;
-  /** The steps to retry or the turns to dismiss, oldest task first, or the tasks to cancel, newest first. */
+  /** The steps to retry or accept or the turns to dismiss, oldest task first, or the tasks to cancel, newest first. */
   readonly items: readonly BulkItem[];
   /** The matches that are only listed. */
   readonly left: readonly LeftItem[];
@@ -48,7 +51,7 @@ export interface BulkOutcome extends BulkItem {
   readonly status: BulkStatus;
 }
 
-/** The result of a retry, a cancellation or a dismissal by selection. */
+/** The result of a retry, a cancellation, a dismissal or an acceptance by selection. */
 export interface BulkReport<Action = BulkAction>
   extends Pick<BulkPreview<Action>, 'action' | 'token' | 'selection'> {
   /** True if every item is `requested` or `unneeded`. */
@@ -63,7 +66,7 @@ export interface Target {
   readonly id: string;
   /** Tells the task from a later one with the same id. */
   readonly firstRunId: string;
-  /** Present in a retry. */
+  /** Present in a retry and in an acceptance. */
   readonly wait?: { readonly step: string; readonly id: string };
   /** Present in a dismissal: the time of the turn's last question or answer. */
   readonly idleSince?: number;
@@ -85,6 +88,6 @@ export function makeReport<Action>(
 
 /** Reads an id such as `retry-TOKEN`. Returns undefined for any other id. */
 export function parseBulkId(id: string): Pick<BulkPreview<AnyAction>, 'action' | 'token'> | undefined {
-  const [, action, token] = /^(retry|cancel|dismiss)-([0-9a-f]{20})$/.exec(id) ?? [];
+  const [, action, token] = /^(retry|cancel|dismiss|accept)-([0-9a-f]{20})$/.exec(id) ?? [];
   return token === undefined ? undefined : { action: action as AnyAction, token };
 }

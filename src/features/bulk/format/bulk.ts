@@ -1,6 +1,7 @@
 /** The lines of the preview and the report of an action by selection. */
 import { countOf } from '../../../core/text/count-of';
 import { oneLine } from '../../../core/text/one-line';
+import { formatChangedCalls } from '../../../format/changed-calls';
 import type { AnyAction, BulkItem, BulkPreview, BulkReport, BulkStatus, LeftItem } from '../core/bulk';
 
 const MESSAGE_SHOWN = 300;
@@ -18,6 +19,7 @@ const WORDS = {
   retry: { item: 'step', requested: 'retried', unneeded: 'no longer waiting' },
   cancel: { item: 'task', requested: 'asked to stop', unneeded: 'already stopping or ended' },
   dismiss: { item: 'turn', requested: 'dismissed', unneeded: 'already ended' },
+  accept: { item: 'step', requested: 'accepted', unneeded: 'no longer waiting' },
 } as const;
 
 /** The totals come last, next to the command. */
@@ -47,6 +49,7 @@ function formatTotal(action: AnyAction, items: readonly BulkItem[]): string {
     retry: `This retries ${countOf(items.length, 'step')} of ${tasks}`,
     cancel: `This cancels ${tasks} and undoes ${their} steps, except those of batches`,
     dismiss: `This ends ${countOf(items.length, 'turn')}, refuses ${their} open calls and keeps ${their} work`,
+    accept: `This continues ${tasks} with the results of the old inputs, and repeats no call`,
   }[action];
 }
 
@@ -81,8 +84,9 @@ export function formatStatus(action: AnyAction, status: BulkStatus): string {
 }
 
 function formatSection(title: string, items: readonly BulkItem[]): string[] {
-  const lines = items.flatMap(({ id, message, command }) => [
+  const lines = items.flatMap(({ id, message, command, changedCalls = [] }) => [
     message === undefined ? `  ${id}` : `  ${id}  ${oneLine(message, MESSAGE_SHOWN)}`,
+    ...formatChangedCalls(changedCalls).map((line) => `    ${line}`),
     ...(command === undefined ? [] : [`    → ${command}`]),
   ]);
   return lines.length === 0 ? [] : [title, ...lines];

@@ -37,6 +37,7 @@ const CALLS = [
   'send',
   'say',
   'resolve',
+  'changedCalls',
   'question',
   'answer',
   'previewUndo',

@@ -6,7 +6,7 @@ import { describeTask } from '../../../client/task/task-description';
 import { BATCH_WORKFLOW } from '../../../core/naming/names';
 import { mayRetryInBulk, waitId } from '../../../core/task/bulk-retry';
 import { formatQuestion, openQuestions } from '../../../core/task/details';
-import { isOpen, isUnwinding, mayBeCancelled } from '../../../core/event-log/state';
+import { type TaskState, isOpen, isUnwinding, mayBeCancelled } from '../../../core/event-log/state';
 import { turnOfTask } from '../../../core/thread/turn-of-task';
 
 export interface Wait {
@@ -20,6 +20,8 @@ export interface Wait {
 export interface RunningTask {
   readonly firstRunId: string;
   readonly isBatch: boolean;
+  /** Absent for a batch. */
+  readonly state?: TaskState;
   readonly waits: readonly Wait[];
   /** True if the task was cancelled before, or undoes its steps. */
   readonly isStopping: boolean;
@@ -45,6 +47,7 @@ export async function readRunningTask(temporal: Client, id: string): Promise<Run
   return {
     firstRunId,
     isBatch: false,
+    state,
     waits,
     isStopping: isCancelled || isUnwinding(state),
     isPastPivot: !isUnwinding(state) && !mayBeCancelled(state),

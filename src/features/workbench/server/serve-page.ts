@@ -186,6 +186,7 @@ class Requests {
 
 /** The functions that the page may call. */
 const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
+  'accept',
   'agents',
   'answer',
   'breakers',
@@ -194,6 +195,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'bulkReports',
   'calls',
   'cancel',
+  'changedCalls',
   'chatAgents',
   'chatFailure',
   'chatHistory',

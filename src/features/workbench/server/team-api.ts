@@ -258,6 +258,9 @@ export class TeamApi implements PageApi {
   tryCall: PageApi['tryCall'] = (request, signal) =>
     runTryProcess(this.client, this.options.configFile, { ...request, type: 'try' }, signal);
   question: PageApi['question'] = ({ id, step }) => this.client.task(id).question(step);
+  changedCalls: PageApi['changedCalls'] = ({ id }) => this.client.task(id).changedCalls();
+  accept: PageApi['accept'] = ({ id, step, hash, note }) =>
+    this.client.task(id).acceptChanges(step, hash, note);
   stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
   folderChanges: PageApi['folderChanges'] = (request) => readFolderChanges(this.client.artifacts, request);
 

@@ -15,10 +15,10 @@ import { digest } from '../../../../util/digest';
 import { selectionUndoId, tokenOfId } from '../../core/selection-undo';
 import { readClock } from '../../../../client/clock';
 
-export type Verb = 'undo' | 'retry' | 'cancel' | 'dismiss';
+export type Verb = 'undo' | 'retry' | 'cancel' | 'dismiss' | 'accept';
 
 /** `previews` belong to `cadre undo`. Each command has its own part, so that its token confirms no other command. */
-type Part = 'previews' | 'retry' | 'cancel' | 'dismiss';
+type Part = 'previews' | Exclude<Verb, 'undo'>;
 
 export interface UndoClient {
   readonly temporal: Client;
@@ -49,7 +49,7 @@ export function requireSelection(
   if (!isEmptySelection(selection)) return selection;
   throw new CadreError(
     'InputInvalid',
-    `Expected ${verb === 'retry' ? 'a selection to retry, got none' : `an id or a selection to ${verb}, got neither`}. Select with --task, --agent, --tenant, --deployment and --build-id, --since or --until`,
+    `Expected ${verb === 'retry' || verb === 'accept' ? `a selection to ${verb}, got none` : `an id or a selection to ${verb}, got neither`}. Select with --task, --agent, --tenant, --deployment and --build-id, --since or --until`,
   );
 }
 

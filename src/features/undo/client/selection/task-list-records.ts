@@ -1,8 +1,8 @@
-/** The records of a retry, a cancellation or a dismissal by selection: its list, and the statuses after its last confirmation. */
+/** The records of an action by selection, such as a retry: its list, and the statuses after its last confirmation. */
 import type { FixedSelection } from '../../../../core/task/selection';
 import { PreviewRecords, type UndoClient, undosFolder } from './preview-records';
 
-export const TASK_LISTS = ['retry', 'cancel', 'dismiss'] as const;
+export const TASK_LISTS = ['retry', 'cancel', 'dismiss', 'accept'] as const;
 
 export interface TaskList<Task extends { readonly id: string } = { readonly id: string }> {
   readonly selection: FixedSelection;

@@ -23,7 +23,12 @@ const TONES = {
   unneeded: 'stopped',
 } as const satisfies Record<BulkStatus, Tone>;
 
-const TITLES = { retry: 'Retry', cancel: 'Cancellation', dismiss: 'Dismissal' } as const;
+const TITLES = {
+  retry: 'Retry',
+  cancel: 'Cancellation',
+  dismiss: 'Dismissal',
+  accept: 'Acceptance',
+} as const;
 
 export function BulkReportView({
   id,

@@ -65,7 +65,7 @@ export function ReportsView({ id }: { readonly id: string | undefined }): JSX.El
           </>
         )}
       </ReportList>
-      <h2>Retries, cancellations and dismissals by selection</h2>
+      <h2>Retries, cancellations, dismissals and acceptances by selection</h2>
       <ReportList
         read={(limit) => call('bulkReports', { limit })}
         empty="None yet. Select tasks in their list to get the `cadre retry` and `cadre cancel` commands."
@@ -76,7 +76,7 @@ export function ReportsView({ id }: { readonly id: string | undefined }): JSX.El
   );
 }
 
-const BULK_VERBS = { retry: 'Retry', cancel: 'Cancel', dismiss: 'Dismiss' } as const;
+const BULK_VERBS = { retry: 'Retry', cancel: 'Cancel', dismiss: 'Dismiss', accept: 'Accept' } as const;
 
 function renderBulk({ id, flags = '', complete }: BulkRow): JSX.Element {
   const bulk = parseBulkId(id);

@@ -1,16 +1,19 @@
 /** A question or decision for a person, with everything that the answer depends on. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { type Question, isCodeChanged, shortHash } from '../../../../core/task/details';
+import { hashChanges } from '../../../../core/delegation/acceptance';
+import { isTaskFull } from '../../../../core/delegation/full-task';
+import { type Question, formatSpecialWait, shortHash } from '../../../../core/task/details';
 import { ANSWERS } from '../../../../core/task/approval';
 import type { Resolution } from '../../../../core/saga/compensation-stack';
 import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
-import { fixFor } from '../../../../core/errors/failures';
+import { type FailureInfo, fixFor } from '../../../../core/errors/failures';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';
 import { usePolled } from '../data/use-polled';
 import { usePersonName } from '../data/use-person-name';
 import { Action } from './action';
+import { ChangedCalls } from './changed-calls';
 import { Failure } from './failure';
 import { Value } from './value';
 import { formatWork } from '../../../../core/delegation/call-format';
@@ -135,17 +138,33 @@ const MEANINGS: Readonly<Record<Resolution, readonly [string, string]>> = {
   retry: ['Try again', 'with new attempts'],
   skip: ['Skip', 'continue without it'],
   fail: ['Fail', 'it had no effect: undo the steps before it'],
+  accept: ['Accept', 'continue with the recorded results'],
 };
+
+/** Returns the label of a decision and its meaning. */
+function describeDecision(how: Resolution, failure: FailureInfo): readonly [string, string] {
+  if (how === 'skip' && isTaskFull(failure)) return ['Keep the work', 'end without a result'];
+  if (how === 'fail' && formatSpecialWait(failure) !== undefined) return ['Fail', 'undo its calls'];
+  return MEANINGS[how];
+}
 
 function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element {
   const { step, failure, undoing, answers } = question;
   const [note, setNote] = useState('');
+  const hash = answers.includes('accept') ? hashChanges(failure) : '';
+  const { value: changed, error } = usePolled(
+    async () => (hash === '' ? [] : call('changedCalls', { id })),
+    `${id} ${step} ${hash}`,
+  );
   const decide = async (how: Resolution): Promise<void> => {
-    await call('resolve', { id, step, how, note });
+    await (how === 'accept'
+      ? call('accept', { id, step, hash, note })
+      : call('resolve', { id, step, how, note }));
     onAnswer?.();
   };
   const fix = fixFor(failure.type, { task: id, step });
-  const problem = isCodeChanged(failure) ? 'waits for a rollback of its code' : 'has run out of attempts';
+  const problem = formatSpecialWait(failure) ?? 'has run out of attempts';
+  const calls = changed?.filter(({ caller }) => caller === step) ?? [];
   const title = question.isSave
     ? `The task cannot ${undoing ? 'take back' : 'save'} its knowledge`
     : `${formatWork(step, question.replaced)} ${undoing ? 'cannot be undone' : problem}`;
@@ -153,16 +172,21 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
     <>
       <h2>{title}</h2>
       <Failure failure={{ ...failure, message: displayMessage(failure.message, id), fix }} />
+      {error !== undefined && <Failure failure={error} />}
+      <ChangedCalls calls={calls} />
       <label>
         Note, for the log
         <input value={note} maxLength={500} onInput={({ currentTarget }) => setNote(currentTarget.value)} />
       </label>
       <div class="actions">
         {answers.map((how) => {
-          const [label, meaning] = MEANINGS[how];
+          const [label, meaning] = describeDecision(how, failure);
+          const lacksNote = how !== 'retry' && note.trim() === '';
+          // The person must have seen the changes.
+          const lacksCalls = how === 'accept' && calls.length === 0;
           return (
-            <Action key={how} run={() => decide(how)} disabled={how !== 'retry' && note.trim() === ''}>
-              {label} <small>{how === 'fail' && isCodeChanged(failure) ? 'undo its calls' : meaning}</small>
+            <Action key={how} run={() => decide(how)} disabled={lacksNote || lacksCalls}>
+              {label} <small>{meaning}</small>
             </Action>
           );
         })}
