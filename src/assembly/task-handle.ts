@@ -39,6 +39,8 @@ import { type PartsOptions, readParts } from '../client/streams/task-parts';
 import { type StreamedText, readEventsAndText } from '../client/streams/task-stream';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { type CallsOptions, type ReadOptions, type StepCall, readStepCalls } from '../client/task/step-calls';
+import { readChangedCalls } from '../client/task/changed-calls';
+import type { ChangedCall } from '../core/delegation/changed-call';
 import { type StepQuestion, questionOf } from '../client/task/step-question';
 import { type PendingStep, type TaskDescription, describeTask } from '../client/task/task-description';
 import { withQueueHolder } from '../features/queue/client/holders';
@@ -333,12 +335,24 @@ export class TaskHandle<Result = Record<string, unknown>> {
   /**
    * Decides how to continue after `step`, or its compensation, has run out of attempts. `retry` tries again.
    * `skip` continues without it. `fail` undoes the earlier steps, and is only allowed if the step certainly
-   * had no effect. The log contains `note` (up to 500 characters). Throws NotParked if the step does not wait
+   * had no effect. `accept` lets the {@link changedCalls} of the step keep their recorded results. After TaskFull,
+   * `skip` ends the step and its callers, and keeps their completed calls.
+   * The log contains `note` (up to 500 characters). Throws NotParked if the step does not wait
    * for this decision. Throws NoWorker if no worker runs workflows for 30 s. Also throws InputInvalid,
    * TaskNotFound, WorkflowStuck.
    */
   async resolve(step: string, how: Resolution, note = ''): Promise<void> {
     await this.update(RESOLVE_UPDATE, { step, how, note });
+  }
+
+  /** Returns the old and the new input of the calls that wait for the decision `accept`. Needs no worker. */
+  async changedCalls(): Promise<ChangedCall[]> {
+    return readChangedCalls((await this.describe()).state, this.artifacts);
+  }
+
+  /** @internal Like {@link resolve} with `accept`. Throws NotParked unless the step's changes still have this hash. */
+  async acceptChanges(step: string, hash: string, note: string): Promise<void> {
+    await this.update(RESOLVE_UPDATE, { step, how: 'accept', note, wait: hash });
   }
 
   /** @internal Like {@link resolve} with `retry`. Throws NotParked unless the step is still in the wait with this id. */

@@ -17,12 +17,14 @@ const RESOLVED = {
   retry: 'to try the step again',
   skip: 'to skip the step',
   fail: 'to let the step fail',
+  accept: 'to accept the recorded calls',
 } as const satisfies Record<Resolution, string>;
 
 const UNDO_RESOLVED = {
   retry: 'to try the undo again',
   skip: 'to skip the undo',
   fail: 'to give up the undo',
+  accept: 'to accept the recorded calls',
 } as const satisfies Record<Resolution, string>;
 
 /** Returns the text of an event, with the usage of models that it reports. `replacements` has seen the earlier events. */

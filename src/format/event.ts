@@ -8,7 +8,7 @@ import { EMBEDDED_PREFIX } from '../core/naming/names';
 import { oneLine } from '../core/text/one-line';
 import type { Stored } from '../core/values/stored';
 import { ANSWERS } from '../core/task/approval';
-import { ONWARD, formatChoice, isCodeChanged, shortHash } from '../core/task/details';
+import { ONWARD, formatChoice, formatSpecialWait, shortHash } from '../core/task/details';
 import type { Suspension } from '../core/task/activity-payloads';
 import type { StackEntry } from '../core/saga/compensation-stack';
 import { stepActor } from '../core/task/plan';
@@ -177,7 +177,7 @@ export class EventFormatter {
         return 'withdrawn';
       case 'stepParked': {
         const { actor, failure } = event;
-        if (isCodeChanged(failure)) return this.paint('red', `${failure.message}; needs attention`);
+        if (formatSpecialWait(failure)) return this.paint('red', `${failure.message}; needs attention`);
         // Apart from timers, only functions fail as `task`. Their choices depend on the state of the task.
         const choices = actor === 'task' && !failure.type.endsWith('TimedOut') ? '' : formatChoice(ONWARD);
         return this.paint('red', `failed: ${failure.message}; needs attention${choices}`);

@@ -11,6 +11,7 @@ import type { AskedQuestion, GivenAnswer } from '../task/questions';
 import type { Refusal } from '../breaker/refusal';
 import type { TaskBudget } from '../budget/budget';
 import type { Operation } from '../crdt/replica';
+import type { RunValue } from '../streams/entry';
 import type { Decision } from './decision';
 import type { FailureInfo } from '../errors/failures';
 import type { LeaderWork } from '../naming/names';
@@ -88,7 +89,13 @@ export type TaskEvent =
   /** Workflow code added a step to its saga. The steps of such a saga only become known when they start. */
   | { readonly type: 'stepAdded'; readonly step: AgentStep }
   /** The step waits for its calls, which become steps of the plan. */
-  | ({ readonly type: 'stepSuspended'; readonly step: string; readonly usage?: Usage } & Suspension)
+  | ({
+      readonly type: 'stepSuspended';
+      readonly step: string;
+      readonly usage?: Usage;
+      /** @internal Present if a task's function has streamed since its last event. */
+      readonly streamed?: Stored<readonly RunValue[]>;
+    } & Suspension)
   /** A parked caller runs again, because its code may have been rolled back. */
   | { readonly type: 'stepRechecked'; readonly step: string }
   | { readonly type: 'notePosted'; readonly note: PostedNote }
@@ -229,12 +236,16 @@ export type TaskEvent =
       readonly doubts?: readonly Doubt[];
       /** @internal Present if the step is a call of a delegate with `remembers`. */
       readonly history?: DelegateHistory;
+      /** @internal As for `stepSuspended`. */
+      readonly streamed?: Stored<readonly RunValue[]>;
       readonly usage?: Usage;
     }
   | ({
       readonly type: 'stepFailed';
       readonly step: string;
       readonly failure: FailureInfo;
+      /** @internal As for `stepSuspended`. */
+      readonly streamed?: Stored<readonly RunValue[]>;
       /** @internal */
       readonly recorded?: Recorded;
     } & SourceField)
@@ -258,6 +269,8 @@ export type TaskEvent =
       readonly inBulk?: true;
       /** @internal Present if the dismissal of a turn skips the step, which is not parked. */
       readonly dismissed?: true;
+      /** @internal Present if a person keeps the work of a full task. The step is a caller, and may not be parked. */
+      readonly atLimit?: true;
     }
   | { readonly type: 'stepCancelled'; readonly step: string; readonly usage?: readonly ModelUsage[] }
   /** The breaker of the step's agent refused the call. The step waits and uses no attempt. */

@@ -75,7 +75,7 @@ import {
   answerEvents,
   humanAnswerOf,
   askedEvents,
-  resolvedEvent,
+  resolvedEvents,
   humanDecisionOf,
   timerEvents,
   questionAskedEvent,
@@ -442,7 +442,7 @@ export class TaskProjection {
     const by = { actor: 'caller', cause: this.lastOutcome ?? this.begun };
     if (name === RESOLVE_UPDATE) {
       const resolving = humanDecisionOf(input[0]);
-      if (resolving !== undefined) yield { event: resolvedEvent(this.current, resolving), ...by };
+      for (const event of resolving ? resolvedEvents(this.current, resolving) : []) yield { event, ...by };
     } else if (name === DISMISS_UPDATE) {
       for (const event of dismissalEvents(this.current, this.now)) yield { event, ...by };
     } else if (name === ANSWER_UPDATE) {

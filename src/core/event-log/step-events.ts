@@ -21,6 +21,7 @@ import { omitUndefined } from '../values/omit-undefined';
 import { PERSON } from '../naming/names';
 import { callStep, callersOf } from '../delegation/call-tree';
 import { callsProblem, selectFittingCalls } from '../delegation/call-limits';
+import { isTaskFull } from '../delegation/full-task';
 import type { MapOutcome } from '../delegation/map';
 import { guardRepeatedCalls } from '../delegation/repeated-calls';
 import type { RecordedField } from '../attempt/recorded';
@@ -40,14 +41,14 @@ export function outcomeEvents(state: TaskState, step: string, outcome: ActOutcom
   return [suspensionEvent(state, step, fitting, usageField(outcome))];
 }
 
-/** Returns the event of a step that waits for its calls. The step fails if they exceed a limit. */
+/** Returns the event of a step that waits for its calls. It is parked if they do not fit, and fails if they are invalid. */
 export function suspensionEvent(
   state: TaskState,
   step: string,
-  suspension: Suspension,
+  { parksAtLimit, ...suspension }: Suspension,
   usage: Pick<ActOutcome, 'usage'> = {},
 ): TaskEvent {
-  const problem = callsProblem(state, step, suspension.calls);
+  const problem = callsProblem(state, step, suspension.calls, parksAtLimit);
   const calls = guardRepeatedCalls(state, step, suspension.calls);
   if (problem === undefined) return { type: 'stepSuspended', step, ...suspension, calls, ...usage };
   return failureEvent(state, step, { type: problem.type, message: problem.message, final: true, ...usage });
@@ -145,12 +146,12 @@ export function isReturnedShortfall(state: TaskState, id: string, { short }: Fai
 
 /**
  * Returns true if a person has to decide about the failed step. This applies to retryable steps, to a pivot
- * that may have had an effect, to steps with an unknown outcome, to callers whose code has changed, and to
+ * that may have had an effect, to steps with an unknown outcome, to callers whose code has changed or whose task is full, and to
  * steps whose stored data is missing, damaged or forbidden.
  */
 function mustPark(state: TaskState, step: string, failure: FailureInfo): boolean {
   if (failure.type === ('OutcomeUnknown' satisfies FailureType) || failure.needsPerson) return true;
-  if (failure.type === ('CodeChanged' satisfies FailureType)) return true;
+  if (failure.type === ('CodeChanged' satisfies FailureType) || isTaskFull(failure)) return true;
   // The row returns to its batch, which can continue it with a larger budget.
   if (state.row !== undefined && failure.short !== undefined && state.cancellation === undefined)
     return false;

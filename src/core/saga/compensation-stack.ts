@@ -84,9 +84,9 @@ export type Compensation = StackEntry & {
 /**
  * A person's choices for a step or compensation that ran out of attempts. `retry` tries again. `skip`
  * continues without it. `fail` is only for a step that had no effect: the step fails and earlier steps are
- * undone.
+ * undone. `accept` is only for a caller whose code has reworded its calls: their recorded results count.
  */
-export const RESOLUTIONS = ['retry', 'skip', 'fail'] as const;
+export const RESOLUTIONS = ['retry', 'skip', 'fail', 'accept'] as const;
 export type Resolution = (typeof RESOLUTIONS)[number];
 
 /**

@@ -350,7 +350,7 @@ class TimelineBuilder {
     { step, how, note }: LoggedTaskEvent & { type: 'stepResolved' | 'compensationResolved' },
     agent: string,
   ): void {
-    const state = ({ retry: 'waiting', skip: 'skipped', fail: 'failed' } as const)[how];
+    const state = ({ retry: 'waiting', accept: 'waiting', skip: 'skipped', fail: 'failed' } as const)[how];
     this.end(direction, step, agent, { state, ...(note === '' ? {} : { note }) });
   }
 }

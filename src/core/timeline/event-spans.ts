@@ -140,7 +140,7 @@ export class EventSpans {
       this.endStep(event.step, event, 'failed');
     else if (event.type === 'stepCancelled') this.endStep(event.step, event, 'cancelled');
     else if (event.type === 'stepResolved') {
-      if (event.how === 'retry') reopen(this.stepSpan(event.step, event.time));
+      if (event.how === 'retry' || event.how === 'accept') reopen(this.stepSpan(event.step, event.time));
       else this.endStep(event.step, event, event.how === 'skip' ? 'completed' : 'failed');
     } else if (event.type === 'approvalAnswered' || event.type === 'approvalTimedOut') {
       const now = stepState(this.state, event.step);
