@@ -72,6 +72,39 @@ test('an error of the server fails the operation, which can be repeated', async 
   expect(statuses()).toEqual([503, 404, 200]);
 });
 
+describe('after a restore has removed an object,', () => {
+  const MAIL = { ...EFFECT, name: 'later mail' };
+
+  test.each<[string, (writer: S3Ledger, prefix: string) => Promise<S3Ledger>]>([
+    ['written it', (writer) => Promise.resolve(writer)],
+    [
+      'only read it',
+      async (_writer, prefix) => {
+        const reader = open(prefix);
+        await reader.begin(EFFECT, intent('b'));
+        return reader;
+      },
+    ],
+    [
+      'failed to write since',
+      async (writer) => {
+        server.mishaps.push({ kind: 'refuse', status: 503, code: 'SlowDown' });
+        await expect(writer.begin(MAIL, intent('b'))).rejects.toMatchObject({ type: 'LedgerUnavailable' });
+        return writer;
+      },
+    ],
+  ])('the next effect restores an outcome if its process has %s', async (_title, prepare) => {
+    const prefix = randomUUID();
+    const writer = open(prefix, 0);
+    await writer.begin(EFFECT, intent('a'));
+    await writer.settle(EFFECT, { value: 1 });
+    const ledger = await prepare(writer, prefix);
+    for (const key of server.objects.keys()) if (key.startsWith(prefix)) server.objects.delete(key);
+    expect(await ledger.begin(MAIL, intent('b'))).toEqual({ kind: 'fresh' });
+    expect(await open(prefix).begin(EFFECT, intent('c'))).toEqual({ kind: 'done', outcome: { value: 1 } });
+  });
+});
+
 test('an object of a later version is not replaced', async () => {
   const ledger = open('later');
   await ledger.tombstone('a');

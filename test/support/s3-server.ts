@@ -52,6 +52,12 @@ export class S3Server {
   sessionToken: string | undefined;
   /** False: ignores `If-None-Match` and `If-Match` on PUT, like some servers. */
   conditions = true;
+  /** If set, refuses each PUT with this header. Some Ceph servers answer a correct `If-Match` with 412. */
+  refused: { readonly header: 'if-match' | 'if-none-match'; readonly status: 412 | 501 } | undefined;
+  /** True: each write has a new ETag, as with a KMS key. Otherwise it is the hash of the content. */
+  hasKmsKey = false;
+  private writes = 0;
+  private readonly versions = new WeakMap<Uint8Array, string>();
   /** Forbidden requests are answered with 403 AccessDenied. */
   isAllowed: S3Policy = () => true;
 
@@ -126,7 +132,7 @@ export class S3Server {
     if (method === 'GET')
       return there === undefined
         ? failure(404, 'NoSuchKey')
-        : { status: 200, body: there, headers: { etag: etagOf(there) } };
+        : { status: 200, body: there, headers: { etag: this.versionOf(there) } };
     if (method === 'DELETE') {
       this.objects.delete(key);
       return { status: 204 };
@@ -136,14 +142,22 @@ export class S3Server {
     // A bucket with object lock also requires a checksum.
     if (checksum === undefined) return failure(400, 'InvalidRequest');
     if (checksum !== createHash('sha256').update(body).digest('base64')) return failure(400, 'BadDigest');
+    const { refused } = this;
+    if (refused !== undefined && headers[refused.header] !== undefined)
+      return failure(refused.status, refused.status === 412 ? 'PreconditionFailed' : 'NotImplemented');
     if (this.conditions && none === '*' && there !== undefined) return failure(412, 'PreconditionFailed');
     if (this.conditions && version !== undefined) {
       if (there === undefined) return failure(404, 'NoSuchKey');
-      if (version !== etagOf(there)) return failure(412, 'PreconditionFailed');
+      if (version !== this.versionOf(there)) return failure(412, 'PreconditionFailed');
     }
     this.objects.set(key, body);
     this.writtenAt.set(key, Date.now());
-    return { status: 200, headers: { etag: etagOf(body) } };
+    if (this.hasKmsKey) this.versions.set(body, etagOf(Buffer.from(`write ${(this.writes += 1)}`)));
+    return { status: 200, headers: { etag: this.versionOf(body) } };
+  }
+
+  private versionOf(content: Uint8Array): string {
+    return this.versions.get(content) ?? etagOf(content);
   }
 
   /** Answers ListObjectsV2. */

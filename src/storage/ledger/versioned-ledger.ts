@@ -36,6 +36,13 @@ interface ActionObject extends ActionRecord {
   readonly action: string;
 }
 
+/** The last record of an action that this process has written or read. */
+interface KnownRecord {
+  readonly record: ActionRecord;
+  /** Present if the last request has written `record`. The next change then needs no read. */
+  readonly revision: string | undefined;
+}
+
 /** `to`: the new record. Undefined if nothing changes. */
 interface Change<Result> {
   readonly to?: ActionRecord;
@@ -48,14 +55,14 @@ interface Change<Result> {
  */
 const CONFLICTS_MAXIMUM = 50;
 const PAUSE_MAXIMUM = 100;
-/** Number of recently written objects to remember. The next change of such an object needs no read. */
+/** Number of recently used objects to remember. */
 const KNOWN_MAXIMUM = 1000;
 
 /** An {@link EffectLedger} for workers on several machines. */
 export class VersionedLedger implements EffectLedger {
   /** Address of the ledger, for messages. */
   readonly location: string;
-  private readonly known = new Map<string, { readonly revision: string; readonly record: ActionRecord }>();
+  private readonly known = new Map<string, KnownRecord>();
   /** The last change of each action in this process. The next change waits for it. */
   private readonly turns = new Map<string, Promise<undefined>>();
 
@@ -142,21 +149,27 @@ export class VersionedLedger implements EffectLedger {
     decide: (record: ActionRecord) => Change<Result>,
   ): Promise<Result> {
     const remembered = this.known.get(action);
-    let standing = remembered ?? (await this.read(action));
+    let standing = remembered?.revision === undefined ? await this.read(action) : remembered;
+    const firstRevision = standing.revision;
     for (let tries = 1; tries <= CONFLICTS_MAXIMUM; tries += 1) {
       const record = withLostOutcomes(standing.record, remembered?.record);
       const { to = record === standing.record ? undefined : record, result } = decide(record);
+      // The outcomes must stay known even if a request fails, so that a later change can restore them.
+      this.remember(action, { record, revision: undefined });
       if (to === undefined) {
         // The remembered record may be out of date, so read it again before answering that nothing changes.
-        if (this.known.get(action) !== standing) return result;
-        this.known.delete(action);
+        if (standing !== remembered) return result;
       } else if (await this.replace(action, standing.revision, to)) return result;
       if (to !== undefined && tries > 1) await delay(Math.random() * PAUSE_MAXIMUM);
       standing = await this.read(action);
     }
+    const reason =
+      standing.revision === firstRevision
+        ? 'the server refuses conditional writes'
+        : 'other workers keep changing it';
     throw new CadreError(
       'LedgerUnavailable',
-      `Cannot write ${actionPath(action)} in ${this.location}: other workers keep changing it`,
+      `Cannot write ${actionPath(action)} in ${this.location}: ${reason}`,
     );
   }
 
@@ -166,15 +179,19 @@ export class VersionedLedger implements EffectLedger {
     revision: string | undefined,
     record: ActionRecord,
   ): Promise<boolean> {
-    this.known.delete(action);
     const written = await this.objects.replace(actionPath(action), revision, encodeAction(action, record));
     if (written === undefined) return false;
-    if (written !== '') this.known.set(action, { revision: written, record });
+    this.remember(action, { record, revision: written === '' ? undefined : written });
+    return true;
+  }
+
+  private remember(action: string, known: KnownRecord): void {
+    this.known.delete(action);
+    this.known.set(action, known);
     for (const oldest of this.known.keys()) {
       if (this.known.size <= KNOWN_MAXIMUM) break;
       this.known.delete(oldest);
     }
-    return true;
   }
 
   /** `revision` is undefined if there is no object. */
@@ -212,16 +229,14 @@ export function encodeAction(action: string, { undoneAt, effects }: ActionRecord
 }
 
 /**
- * Adds the outcomes that this process has written and a restore has removed. Otherwise its next effect would hide the
+ * Adds the outcomes that this process has seen and a restore has removed. Otherwise its next effect would hide the
  * loss from later attempts. Only an erasure removes an outcome, and that leaves a tombstone.
  */
-function withLostOutcomes(stored: ActionRecord, written: ActionRecord | undefined): ActionRecord {
-  if (written === undefined || written === stored || stored.undoneAt !== undefined) return stored;
+function withLostOutcomes(stored: ActionRecord, seen: ActionRecord | undefined): ActionRecord {
+  if (seen === undefined || seen === stored || stored.undoneAt !== undefined) return stored;
   const isStored = ({ agent, name }: EffectRecord): boolean =>
     stored.effects.some((one) => one.agent === agent && one.name === name && one.outcome !== undefined);
-  return written.effects
-    .filter((one) => one.outcome !== undefined && !isStored(one))
-    .reduce(withEffect, stored);
+  return seen.effects.filter((one) => one.outcome !== undefined && !isStored(one)).reduce(withEffect, stored);
 }
 
 function keyOf({ effects }: ActionRecord, effect: Effect): Pick<Effect, 'agent' | 'name'> {

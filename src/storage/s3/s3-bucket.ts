@@ -58,6 +58,8 @@ const PROBE = 'doctor/record';
 const CHECK_PATIENCE = 3000;
 /** Conditions that are false for {@link PROBE} once it exists. */
 const FALSE_CONDITIONS = { 'If-None-Match': '*', 'If-Match': `"${'0'.repeat(32)}"` } as const;
+/** The end of a failure's message if the server lacks a feature that the request needs. */
+const NOT_IMPLEMENTED = /: (501( \S+)?|\d{3} NotImplemented)$/;
 
 export type ConditionHeader = keyof typeof FALSE_CONDITIONS;
 
@@ -151,6 +153,8 @@ export class S3Bucket {
       ...request,
       ...omitUndefined({ headers: condition }),
     });
+    // S3 answers `If-Match` with 404 if the object is missing, as after a restore.
+    if (answer.status === 404 && condition !== undefined && 'if-match' in condition) return undefined;
     if (answer.status === 404) throw this.unavailable('write', path, '404');
     return answer.status === 412 ? undefined : answer.etag;
   }
@@ -192,20 +196,48 @@ export class S3Bucket {
     } while (next !== undefined);
   }
 
-  /** Returns the `headers` that the server ignores on writes. Several clients can run this check at once. */
+  /**
+   * Returns the `headers` that the server ignores on writes. Throws ConfigInvalid if it refuses one whose condition
+   * holds. Several clients can run this check at once.
+   */
   async ignoredConditions(headers: readonly ConditionHeader[]): Promise<ConditionHeader[]> {
-    const tryWrite = async (header: ConditionHeader): Promise<boolean> => {
-      const condition = { [header]: FALSE_CONDITIONS[header] };
-      const request = { method: 'PUT', path: PROBE, content: new Uint8Array(1), headers: condition } as const;
-      const { status } = await this.send(request, Math.min(this.patience, CHECK_PATIENCE));
-      if (status === 404) throw this.unavailable('write', PROBE, '404');
-      return status !== 412;
-    };
     // Create the object if it is missing.
-    await tryWrite('If-None-Match');
+    await this.writeProbe('If-None-Match', '*');
+    const version = await this.readProbeVersion();
+    if (version === undefined) throw this.refusedCondition('If-None-Match');
     const ignored: ConditionHeader[] = [];
-    for (const header of headers) if (await tryWrite(header)) ignored.push(header);
+    for (const header of headers)
+      if (await this.writeProbe(header, FALSE_CONDITIONS[header])) ignored.push(header);
+    if (!headers.includes('If-Match') || (await this.writeProbe('If-Match', version))) return ignored;
+    // Another check may have written first. With a KMS key, equal content gets a new version.
+    if ((await this.readProbeVersion()) === version) throw this.refusedCondition('If-Match');
     return ignored;
+  }
+
+  /** Returns false if the server has refused the condition. */
+  private async writeProbe(header: ConditionHeader, value: string): Promise<boolean> {
+    const headers = { [header]: value };
+    const request = { method: 'PUT', path: PROBE, content: new Uint8Array(1), headers } as const;
+    const { status } = await this.send(request, Math.min(this.patience, CHECK_PATIENCE)).catch(
+      (error: Error) => {
+        throw NOT_IMPLEMENTED.test(error.message) ? this.refusedCondition(header) : error;
+      },
+    );
+    if (status === 404 && header === 'If-None-Match') throw this.unavailable('write', PROBE, '404');
+    return status !== 412 && status !== 404;
+  }
+
+  private async readProbeVersion(): Promise<string | undefined> {
+    const request = { method: 'GET', path: PROBE } as const;
+    const { status, etag } = await this.send(request, Math.min(this.patience, CHECK_PATIENCE));
+    return status === 200 ? etag : undefined;
+  }
+
+  private refusedCondition(header: ConditionHeader): CadreError {
+    return new CadreError(
+      'ConfigInvalid',
+      `${this.location} refuses writes with a correct ${header} header, so work could not be recorded. Use PostgreSQL, or a server that supports conditional writes, such as Amazon S3`,
+    );
   }
 
   private send(request: S3Request, patience = this.patience): Promise<Tried & { readonly kind: 'answer' }> {
