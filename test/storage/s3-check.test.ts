@@ -1,6 +1,6 @@
 import { openArtifacts } from '../../src/storage/open-artifacts';
 import { openLedger } from '../../src/storage/ledger/open-ledger';
-import { type BucketProblem, checkBuckets } from '../../src/storage/s3/s3-check';
+import { type UncheckedBucket, checkBuckets } from '../../src/storage/s3/s3-check';
 import { type Mishap, S3Server } from '../support/s3-server';
 
 let s3: S3Server;
@@ -10,24 +10,49 @@ beforeEach(async () => {
 });
 afterEach(() => s3.close());
 
-function check(more: Readonly<Record<string, string>> = {}): Promise<BucketProblem[]> {
+function check(more: Readonly<Record<string, string>> = {}): Promise<UncheckedBucket[]> {
   const environment = { ...s3.environment(), ...more };
   return checkBuckets({ artifacts: openArtifacts(environment), ledger: openLedger(environment) });
 }
 
-test('concurrent checks pass with three requests each and leave one object', async () => {
+test('concurrent checks pass with five requests each and leave one object', async () => {
   expect(await Promise.all([check(), check(), check()])).toEqual([[], [], []]);
-  expect(s3.received).toHaveLength(9);
+  expect(s3.received).toHaveLength(15);
   expect([...s3.objects.keys()]).toEqual(['cadre/doctor/record']);
 });
 
-test('each location is checked for the conditions that its store needs', async () => {
+test('concurrent checks pass if each write has a new ETag', async () => {
+  s3.hasKmsKey = true;
+  expect(await Promise.all([check(), check(), check()])).toEqual([[], [], []]);
+});
+
+test.each([
+  ['If-Match', 412, 'if-match'],
+  ['If-Match', 501, 'if-match'],
+  ['If-None-Match', 412, 'if-none-match'],
+  ['If-None-Match', 501, 'if-none-match'],
+] as const)('a bucket that answers a correct %s with %d is refused', async (name, status, header) => {
+  s3.refused = { header, status };
+  await expect(check()).rejects.toMatchObject({
+    type: 'ConfigInvalid',
+    message: expect.stringContaining(`refuses writes with a correct ${name} header`) as string,
+  });
+});
+
+test('a bucket without If-Match can hold the artifacts if the ledger is elsewhere', async () => {
+  s3.refused = { header: 'if-match', status: 412 };
+  expect(await check({ CADRE_LEDGER: '/a/file' })).toEqual([]);
+});
+
+test('a bucket that ignores the conditions that its store needs is refused', async () => {
   s3.conditions = false;
-  const problems = await check({ CADRE_LEDGER: s3.environment('ledger')['CADRE_ARTIFACTS'] ?? '' });
-  expect(problems.map(({ kind, message }) => `${kind} ${message}`)).toEqual([
-    expect.stringMatching(/^unsafe s3:\/\/artifacts\/cadre .* ignores If-None-Match on/),
-    expect.stringMatching(/^unsafe s3:\/\/artifacts\/ledger .* ignores If-None-Match and If-Match on/),
-  ]);
+  await expect(check({ CADRE_LEDGER: '/a/file' })).rejects.toThrow(
+    /^s3:\/\/artifacts\/cadre .* ignores If-None-Match on/,
+  );
+  const CADRE_LEDGER = s3.environment('ledger')['CADRE_ARTIFACTS'] ?? '';
+  await expect(check({ CADRE_ARTIFACTS: '/a/folder', CADRE_LEDGER })).rejects.toThrow(
+    /^s3:\/\/artifacts\/ledger .* ignores If-None-Match and If-Match on/,
+  );
 });
 
 test.each<[string, Mishap[]]>([

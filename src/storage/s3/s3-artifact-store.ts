@@ -82,7 +82,7 @@ export class S3ArtifactStore implements ArtifactStore {
     return standing.content;
   }
 
-  /** Tests conditional writes, and returns the required headers that the server ignores. */
+  /** Tests conditional writes, and returns the required headers that the server ignores. Throws ConfigInvalid if it refuses one. */
   ignoredConditions(): Promise<readonly string[]> {
     return this.bucket.ignoredConditions(['If-None-Match']);
   }

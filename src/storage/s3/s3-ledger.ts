@@ -21,7 +21,7 @@ export class S3Ledger extends VersionedLedger {
     return this.bucket.health;
   }
 
-  /** Tests conditional writes, and returns the required headers that the server ignores. */
+  /** Tests conditional writes, and returns the required headers that the server ignores. Throws ConfigInvalid if it refuses one. */
   ignoredConditions(): Promise<readonly string[]> {
     return this.bucket.ignoredConditions(['If-None-Match', 'If-Match']);
   }

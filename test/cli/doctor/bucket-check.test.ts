@@ -17,7 +17,10 @@ beforeAll(async () => {
   bucket = { CADRE_ARTIFACTS: s3.environment()['CADRE_ARTIFACTS'] ?? '' };
   cli = Cli.at(server, folder);
 });
-afterEach(() => cli.stop());
+afterEach(() => {
+  s3.refused = undefined;
+  return cli.stop();
+});
 afterAll(() => Promise.all([server.stop(), s3.close()]));
 
 function writeProfile(): void {
@@ -28,11 +31,22 @@ function writeProfile(): void {
   );
 }
 
-test('a worker warns of a bucket that ignores conditional writes', async () => {
+test('a worker does not start on a bucket that ignores conditional writes', async () => {
   writeProfile();
-  const worker = cli.start(['worker'], bucket);
-  await worker.says(/worker ready/);
-  expect(await worker.says(UNSAFE)).toMatch(UNSAFE);
+  const { code, stdout, stderr } = await cli.run(['worker'], bucket);
+  expect(stdout + stderr).toMatch(UNSAFE);
+  expect(code).not.toBe(0);
+});
+
+test('a worker does not start on a bucket that refuses a correct If-Match, and the doctor names it', async () => {
+  writeProfile();
+  s3.refused = { header: 'if-match', status: 412 };
+  const worker = await cli.run(['worker'], bucket);
+  expect(worker.stdout + worker.stderr).toContain('refuses writes with a correct If-Match header');
+  expect(worker.stdout).not.toContain('worker ready');
+  expect(worker.code).not.toBe(0);
+  const doctor = await cli.run(['doctor'], bucket);
+  expect(doctor.stdout).toMatch(/✗ ledger +.* refuses writes with a correct If-Match header/);
 });
 
 test('a worker does not start without credentials for its bucket', async () => {

@@ -32,7 +32,7 @@ export async function checkArtifacts(): Promise<Finding> {
   }
 }
 
-/** Reads a missing record, as workers do, and tests conditional writes. Throws ArtifactsUnavailable. */
+/** Reads a missing record, as workers do, and tests conditional writes. Throws ArtifactsUnavailable, ConfigInvalid. */
 async function checkBucket(artifacts: S3ArtifactStore): Promise<Finding> {
   await artifacts.recall(`doctor/${randomUUID()}`);
   if ((await artifacts.ignoredConditions()).length === 0) return ok('artifacts', artifacts.location);
@@ -59,7 +59,7 @@ export async function checkStreams(): Promise<Finding> {
   }
 }
 
-/** Opens the ledger as a worker does. Throws LedgerUnavailable. */
+/** Opens the ledger as a worker does. Throws LedgerUnavailable, ConfigInvalid. */
 export async function checkLedger(): Promise<Finding> {
   const ledger = openLedger();
   const store: EffectLedger = ledger;
@@ -77,6 +77,8 @@ export async function checkLedger(): Promise<Finding> {
  * Two clients write alternately. If the server ignores conditional writes, the second client's write is lost.
  */
 async function checkLedgerInBucket(ledger: S3Ledger): Promise<Finding> {
+  // This throws for a server that refuses conditional writes, and names the header.
+  await ledger.ignoredConditions();
   const other = openLedger();
   const id = randomUUID();
   const begin = (by: EffectLedger, name: string, intent = id): Promise<EffectStanding> =>
