@@ -16,8 +16,9 @@ import { type STORES, accessDenied } from '../../core/errors/store-outage';
 import { checkPeerVersion } from '../../util/peer-version';
 import { PROBE_PATIENCE, StoreHealth, markUnsent } from '../store-health';
 import { type PostgresAddress, parsePostgresAddress } from './address';
+import { cancelQuery } from './cancel-query';
 import { type ClientClass, createClientClass } from './client-class';
-import { classifyError, isConnectTimeout } from './error-kinds';
+import { classifyError, isConnectTimeout, isQueryTimeout } from './error-kinds';
 import { SCHEMA_VERSION, UNFINISHED_MOVE, createTables, formatGrants, formatSetup } from './schema';
 
 export type Query = <Row extends object>(sql: string, values?: unknown[]) => Promise<Row[]>;
@@ -198,14 +199,17 @@ export class Database {
 
   async #use<Result>(work: (query: Query) => Promise<Result>): Promise<Result> {
     const client = await this.#pool.connect();
-    let isBroken = true;
     try {
       const result = await work(async (sql, values) => (await client.query(sql, values)).rows as never);
-      isBroken = false;
+      client.release();
       return result;
-    } finally {
+    } catch (error) {
       // Closing the connection also rolls its transaction back.
-      client.release(isBroken);
+      const close = (): void => client.release(true);
+      // A pooler finds the query only while its connection is open.
+      if (isQueryTimeout(error)) void cancelQuery(client, this.makeClient()).then(close, close);
+      else close();
+      throw error;
     }
   }
 

@@ -40,6 +40,11 @@ export function classifyError(error: unknown): ErrorKind {
   return passes ? 'passing' : 'other';
 }
 
+/** Returns true if the driver has stopped waiting for a query. The server still runs it. */
+export function isQueryTimeout(error: unknown): boolean {
+  return (error as Partial<Error> | undefined)?.message === 'Query read timeout';
+}
+
 export function isConnectTimeout(error: unknown): boolean {
   return CONNECT_TIMEOUT.test((error as Partial<Error> | undefined)?.message ?? '');
 }

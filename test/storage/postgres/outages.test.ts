@@ -1,6 +1,7 @@
 // A client's requests while a stand-in refuses connections as poolers do, in front of a real PostgreSQL.
 import { once } from 'node:events';
 import { type Server, type Socket, connect, createServer } from 'node:net';
+import { Client } from 'pg';
 import { freePort } from '../../../examples/fleet/s3-server';
 import { outageOf, toDeniedFailure } from '../../../src/core/errors/store-outage';
 import { parsePostgresAddress } from '../../../src/storage/postgres/address';
@@ -142,6 +143,21 @@ test.each([
     await until(async () => (await list()).length <= 1);
     expect(await list()).toEqual([{ name: 'w-running' }]);
     running.close();
+  });
+
+  test('a query that times out behind a lock ends on the server too', async () => {
+    await open(address).recall('a');
+    const locker = new Client(address);
+    await locker.connect();
+    try {
+      await locker.query('BEGIN; LOCK cadre_store.objects');
+      const store = open(changed({ search: '?application_name=waiting&query_timeout=1000' }));
+      await expect(store.recall('a')).rejects.toThrow('Query read timeout');
+      const sql = "SELECT FROM pg_stat_activity WHERE application_name = 'waiting'";
+      await until(async () => (await runSql(address, sql)).length === 0);
+    } finally {
+      await locker.end();
+    }
   });
 
   test('a process does not create lost tables again, and continues when they are back', async () => {

@@ -9,6 +9,7 @@ import { findPostgres } from '../../../scripts/test-runner/find-postgres';
 import { type Finding, attempt } from '../../../src/cli/commands/doctor/finding';
 import { parsePostgresAddress } from '../../../src/storage/postgres/address';
 import { Database } from '../../../src/storage/postgres/database';
+import { until } from '../../support/cli';
 import { HAS_POSTGRES, runSql } from '../../support/postgres-server';
 import { run } from '../../support/stack/install';
 import { LOGIN, OWNER, Postgres } from '../../support/stack/postgres';
@@ -92,6 +93,17 @@ host all either 127.0.0.1/32 scram-sha-256
 
   test('an address can name a socket instead of a host', async () => {
     expect(await usesTls(open('scram@', `host=${postgres.folder.path}`))).toBe(false);
+  });
+
+  test.each([
+    ['TLS', 'scram@localhost', () => 'sslrootcert=CA'],
+    ['a socket', 'scram@', () => `host=${postgres.folder.path}`],
+  ])('a query that times out is cancelled over %s', async (_title, login, parameters) => {
+    const slow = open(login, `${parameters()}&query_timeout=500&application_name=slow`);
+    await expect(slow.query('ArtifactsUnavailable', 'SELECT pg_sleep(600)')).rejects.toThrow('timeout');
+    const watcher = open(login, parameters());
+    const sql = "SELECT FROM pg_stat_activity WHERE application_name = 'slow'";
+    await until(async () => (await watcher.query('ArtifactsUnavailable', sql)).length === 0);
   });
 
   test("an address without parameters follows the driver's defaults", async () => {
