@@ -55,6 +55,11 @@ const TABLE: readonly Row[] = [
   },
   { what: 'out of credit', matches: lacksCredit, outcome: 'final' },
   {
+    what: 'a rate limit that no wait lifts',
+    matches: ({ messages }) => messages.some((one) => NO_QUOTA.test(one) || exceedsRateLimit(one)),
+    outcome: 'final',
+  },
+  {
     what: 'content refused',
     matches: ({ codes }) => codes.some((code) => REFUSED.includes(code)),
     outcome: 'final',
@@ -139,6 +144,10 @@ const CREDIT_MESSAGE =
 /** Further words for it. A rate limit uses them too, so they count only with the status of an invalid request. */
 const LIMIT_MESSAGE =
   /usage limits?|(quota|budget) (has been |was )?(exceeded|exhausted)|exceeded (your |the )?(current )?(quota|budget)|billing (account|details|is)|enable billing|arrearage|account .{0,20}overdue/i;
+/** Gemini's and OpenAI's words for a rate limit of 0: the account's plan lacks the model. */
+const NO_QUOTA = /quota exceeded for metric: \S+ limit: 0\b|\bLimit 0, Requested \d/i;
+/** OpenAI's and Groq's words for one request that is larger than the limit per minute. */
+const ABOVE_RATE_LIMIT = /request too large for .{1,200} per (min|day)/i;
 /** Words for a key or an account that a provider does not accept. Some send them with the status 400. */
 const ACCESS_MESSAGE =
   /\bapi.?key\b|(account|organi[sz]ation|project|workspace) .{0,20}(disabled|deactivated|suspended|archived)/i;
@@ -175,6 +184,11 @@ export function isOutOfCredit(error: unknown): boolean {
   return lacksCredit(signsOf(error, 0));
 }
 
+/** Returns true if a provider's message says that this request alone exceeds a rate limit. A smaller one may pass. */
+export function exceedsRateLimit(message: string): boolean {
+  return ABOVE_RATE_LIMIT.test(message) && !NO_QUOTA.test(message);
+}
+
 function lacksCredit({ status, codes, messages }: ErrorSigns): boolean {
   if (status === 402 || codes.some((code) => CREDIT.includes(code))) return true;
   const has = (words: RegExp): boolean => messages.some((message) => words.test(message));
@@ -195,11 +209,12 @@ export function isAccountTrouble({
 }): boolean {
   const [start, status] = PROVIDER_MESSAGE.exec(message) ?? [];
   if (type !== 'ModelRefused' || start === undefined) return false;
+  if (exceedsRateLimit(message)) return false;
   // OpenRouter refuses flagged content with the status 403.
   if (/\b(moderation|flagged)\b/i.test(message)) return false;
   return (
     ACCOUNT_STATUSES.includes(Number(status)) ||
-    [CREDIT_MESSAGE, LIMIT_MESSAGE, ACCESS_MESSAGE].some((words) => words.test(message))
+    [CREDIT_MESSAGE, LIMIT_MESSAGE, NO_QUOTA, ACCESS_MESSAGE].some((words) => words.test(message))
   );
 }
 

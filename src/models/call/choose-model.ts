@@ -4,7 +4,7 @@ import { isRefusal } from '../../core/breaker/refusal';
 import { failureInfo } from '../../core/errors/failure-info';
 import { isCadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { isAccountTrouble } from '../../core/errors/outcome';
+import { exceedsRateLimit, isAccountTrouble } from '../../core/errors/outcome';
 import { forProviderOf, providerOf } from '../../storage/transcript/reasoning';
 import { isOverflow } from './context-overflow';
 import type { Candidate } from '../loop/conversation-options';
@@ -43,9 +43,9 @@ export class ModelOrder {
 
 /** Returns true if the provider, its breaker or the account has caused the error, so another model may answer. */
 export function isDown(error: unknown): boolean {
-  return (
-    isCadreError(error) && (error.type === 'ModelUnavailable' || isRefusal(error) || isAccountTrouble(error))
-  );
+  if (!isCadreError(error)) return false;
+  if (error.type === 'ModelRefused') return isAccountTrouble(error) || exceedsRateLimit(error.message);
+  return error.type === 'ModelUnavailable' || isRefusal(error);
 }
 
 /** Returns true if a fallback lacks its key or its price, or refuses the request. An outage must not fail a step for that. */

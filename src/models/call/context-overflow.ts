@@ -10,6 +10,7 @@ import type {
 } from '@ai-sdk/provider';
 import { NEW_NOTES } from '../../core/prompts/board-texts';
 import { CadreError, isCadreError } from '../../core/errors/failures';
+import { exceedsRateLimit } from '../../core/errors/outcome';
 import { isRecord } from '../../core/values/json';
 import { describeContextShift, readWindowNote } from './context-window';
 import { splitFiles } from '../file-tokens/split-files';
@@ -89,8 +90,9 @@ export class PromptShortener {
       }
     }
     const { type, message, details } = error;
-    const fix =
-      'The conversation exceeds the context window of the model. Lower `maxResultBytes` of the tools, give the step less input, or choose a model with a larger context window.';
+    const fix = exceedsRateLimit(message)
+      ? "One request exceeds the account's rate limit. Lower `maxOutputTokens` or `maxResultBytes` of the tools, give the step less input, or ask the provider for a higher limit."
+      : 'The conversation exceeds the context window of the model. Lower `maxResultBytes` of the tools, give the step less input, or choose a model with a larger context window.';
     const hasNotes = JSON.stringify(prompt).includes(NEW_NOTES);
     const board = hasNotes
       ? ' The notes of the board are part of it, so fewer or shorter notes help too.'
@@ -99,10 +101,13 @@ export class PromptShortener {
   }
 }
 
+/** Returns true if a request is too long for the model's context window, or for the account's tokens per minute. */
 export function isOverflow(error: unknown): error is CadreError {
   if (!isCadreError(error) || error.type !== 'ModelRefused') return false;
   const code = isRecord(error.cause) ? error.cause['code'] : undefined;
-  return code === 'context_length_exceeded' || OVERFLOW.test(error.message);
+  return (
+    code === 'context_length_exceeded' || OVERFLOW.test(error.message) || exceedsRateLimit(error.message)
+  );
 }
 
 function shortened(prompt: LanguageModelV3Prompt, { latest, older }: ResultLimits): LanguageModelV3Prompt {
