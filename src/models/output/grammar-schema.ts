@@ -4,6 +4,7 @@
  */
 import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { isRecord } from '../../core/values/json';
+import { mapSubschemas } from '../schemas/map-subschemas';
 
 /** Providers that get whole schemas. */
 const HOSTED =
@@ -14,11 +15,6 @@ const BEYOND_GRAMMARS = /\\[A-Za-z0-9]|[(*+?}]\?/;
 const KNOWN_FORMATS = /^(?:date|time|date-time|duration|email|hostname|ipv4|ipv6|uri|uuid)$/;
 /** Number of repetitions from which llama.cpp refuses a grammar. */
 const REPETITIONS_LIMIT = 2000;
-
-/** Keywords whose value is a schema or a list of schemas. */
-const NESTED = ['items', 'prefixItems', 'anyOf', 'oneOf', 'allOf', 'additionalProperties', 'propertyNames'];
-/** Keywords whose value has a schema per name. */
-const NAMED = ['properties', 'patternProperties', '$defs', 'definitions'];
 
 /** Returns the request with schemas for its answer and its tools that the server of `provider` can take. */
 export function withGrammarSchemas(
@@ -38,12 +34,11 @@ export function withGrammarSchemas(
 
 /** Moves each constraint that a grammar cannot have into the description, where the model can still read it. */
 export function toGrammarSchema<Schema>(schema: Schema): Schema {
-  if (Array.isArray(schema)) return schema.map(toGrammarSchema) as Schema;
   if (!isRecord(schema)) return schema;
   const kept: Record<string, unknown> = {};
   const notes: string[] = [];
-  for (const [keyword, value] of Object.entries(schema)) {
-    if (fitsGrammar(keyword, value)) kept[keyword] = convertValue(keyword, value);
+  for (const [keyword, value] of Object.entries(mapSubschemas(schema, toGrammarSchema))) {
+    if (fitsGrammar(keyword, value)) kept[keyword] = value;
     else if (keyword !== 'pattern' || !KNOWN_FORMATS.test(String(schema['format'])))
       notes.push(`(${keyword}: ${String(value)})`);
   }
@@ -56,10 +51,4 @@ export function toGrammarSchema<Schema>(schema: Schema): Schema {
 function fitsGrammar(keyword: string, value: unknown): boolean {
   if (keyword === 'pattern') return /^\^.*\$$/.test(String(value)) && !BEYOND_GRAMMARS.test(String(value));
   return (keyword !== 'maxLength' && keyword !== 'maxItems') || Number(value) < REPETITIONS_LIMIT;
-}
-
-function convertValue(keyword: string, value: unknown): unknown {
-  if (NESTED.includes(keyword)) return toGrammarSchema(value);
-  if (!NAMED.includes(keyword) || !isRecord(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, schema]) => [name, toGrammarSchema(schema)]));
 }

@@ -5,6 +5,7 @@ import { BadRequest, listOf, textOf } from '../request';
 import { checkBoundThinking } from './bound-thinking';
 import { checkClaudeIds } from './history-rules';
 import { type ProviderRules, lacks } from './provider-rules';
+import { checkClaudeSchemas } from './schema-rules';
 
 /** Fable and Mythos since 5.1, Opus and Sonnet since 5.5. */
 const REFUSES_FORCED_TOOL = /^claude-(?:(?:fable|mythos)-5-[1-9]|(?:opus|sonnet)-5-[5-9])(?!\d)/;
@@ -30,6 +31,7 @@ export const ANTHROPIC: ProviderRules = {
   check: (request, facts, betas) => {
     const { model, body } = request;
     checkClaudeIds(request);
+    checkClaudeSchemas(request);
     checkEffort(valueAt(body, ['output_config', 'effort']), facts);
     checkThinkingType(valueAt(body, ['thinking', 'type']), facts);
     checkToolChoice(model, valueAt(body, ['tool_choice', 'type']));

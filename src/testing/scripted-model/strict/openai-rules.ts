@@ -5,6 +5,7 @@ import { type ScriptedRequest, partTypesOf, textOf } from '../request';
 import { checkToolCalls } from './history-rules';
 import { type ProviderRules, lacks } from './provider-rules';
 import { openaiRefusal } from './refusals';
+import { checkOpenaiSchemas } from './schema-rules';
 
 /** The input that a model must support for each type of content part. */
 const INPUTS: Readonly<Record<string, string>> = {
@@ -46,6 +47,7 @@ export const OPENAI: ProviderRules = {
   check: (request, facts) => {
     checkEffort(request, facts);
     checkToolCalls(request);
+    checkOpenaiSchemas(request);
     const type = partTypesOf(request.body).find((one) => lacks(facts.inputs, INPUTS[one]));
     if (type === undefined) return {};
     const message = `Invalid content type. ${type} is only supported by certain models.`;

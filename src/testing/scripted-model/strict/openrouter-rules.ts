@@ -10,6 +10,7 @@ import { answersWithCalls, checkClaudeIds } from './history-rules';
 import { OPENAI } from './openai-rules';
 import { type ProviderRules, lacks } from './provider-rules';
 import { googleRefusal, openrouterRefusal } from './refusals';
+import { checkClaudeSchemas } from './schema-rules';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -65,13 +66,14 @@ function isSigned({ reasoning_details: details }: Fields): boolean {
   return listOf(details).some((detail) => valueAt(detail, ['format']) === 'google-gemini-v1');
 }
 
-/** Checks the ids, the tool choice and the `reasoning_details`. No setting drops thinking here. */
+/** Checks the ids, the schemas, the tool choice and the `reasoning_details`. No setting drops thinking here. */
 function checkClaude(request: ScriptedRequest): BoundThinking {
   const { model, body } = request;
   const { tool_choice: choice } = body;
   const claude = model.replace('anthropic/', '').replaceAll('.', '-');
   try {
     checkClaudeIds(request);
+    checkClaudeSchemas(request);
     checkToolChoice(claude, choice === 'required' || isRecord(choice) ? 'any' : choice);
     return checkBoundThinking({ model: claude, ...toAnthropic(body) }, []);
   } catch (error) {
