@@ -1,10 +1,6 @@
 /** Decides from the configuration alone which MCP server a tool belongs to, so that no server has to be asked. */
 import type { McpServer, McpServers } from './mcp-server';
-
-/** Returns the name under which the model sees a server's tool. */
-export function modelToolName(server: string, tool: string): string {
-  return `${server}_${tool}`.replace(/[^A-Za-z0-9_-]/g, '_');
-}
+import { modelToolName } from './model-tool-name';
 
 /** Returns the tools that `servers` name, and those of `candidates` that a server with `tools: 'all'` may have. */
 export function listServerTools(servers: McpServers, candidates: readonly string[]): string[] {
@@ -38,6 +34,7 @@ export function splitServers(
 }
 
 function listTools(name: string, { tools }: McpServer, candidates: readonly string[]): string[] {
-  if (tools === 'all') return candidates.filter((tool) => tool.startsWith(modelToolName(name, '')));
-  return Object.keys(tools).map((tool) => modelToolName(name, tool));
+  if (tools === 'all') return candidates.filter((tool) => tool.startsWith(`${name}_`));
+  const offered = Object.keys(tools);
+  return offered.map((tool) => modelToolName(name, tool, offered));
 }

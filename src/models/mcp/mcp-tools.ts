@@ -14,10 +14,10 @@ import { canonicalJson, jsonBytes } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { oneLine } from '../../core/text/one-line';
 import { aiSdk } from '../ai-sdk';
-import { modelToolName } from './active-servers';
 import { callMcpTool } from './call-mcp-tool';
 import { CONNECTIONS, type McpCaller } from './mcp-connections';
 import { type McpServer, type McpServers, timeoutOf } from './mcp-server';
+import { modelToolName } from './model-tool-name';
 import { findLastCall } from './session-note';
 import { holdSessions } from './step-sessions';
 import { digest } from '../../util/digest';
@@ -42,8 +42,6 @@ interface CallOptions extends ToolOptions {
   readonly messages: readonly ModelMessage[];
 }
 
-/** Maximum length of a tool name that all providers accept. */
-const NAME_MAXIMUM_LENGTH = 64;
 /** Maximum size of a server's tool list, which is part of every prompt. */
 const LIST_MAXIMUM_BYTES = 256 * 1024;
 const PIN_LENGTH = 32;
@@ -72,14 +70,15 @@ export async function openMcpTools(
   const { jsonSchema } = aiSdk();
   for (const { name, server, list } of await Promise.all(listing)) {
     context.decide(offeredDecision(name, list));
-    const names = list.map((tool) => modelToolName(name, tool.name));
+    const offered = list.map((tool) => tool.name);
+    const names = offered.map((tool) => modelToolName(name, tool, offered));
     for (const tool of list) {
-      const known = modelToolName(name, tool.name);
-      if (known.length > NAME_MAXIMUM_LENGTH || taken.includes(known) || Object.hasOwn(tools, known)) {
+      const known = modelToolName(name, tool.name, offered);
+      if (taken.includes(known) || Object.hasOwn(tools, known)) {
         throw toolsInvalid(
           agent,
           name,
-          `${tool.name}, but its name for the model, ${known}, is too long or in use`,
+          `${tool.name}, but its name for the model, ${known}, is in use. Rename the server in \`mcp\``,
         );
       }
       tools[known] = {
@@ -105,7 +104,8 @@ export function listNamedRights(servers: McpServers): Record<string, ToolRights>
   const rights: Record<string, ToolRights> = {};
   for (const [name, server] of Object.entries(servers)) {
     if (server.tools === 'all') continue;
-    for (const tool of Object.keys(server.tools)) rights[modelToolName(name, tool)] = rightsOf(server, tool);
+    const offered = Object.keys(server.tools);
+    for (const tool of offered) rights[modelToolName(name, tool, offered)] = rightsOf(server, tool);
   }
   return rights;
 }

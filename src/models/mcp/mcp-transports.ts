@@ -5,6 +5,7 @@ import type { TaskScope } from '../../core/task/task-scope';
 import { lastCharacters } from '../../core/text/one-line';
 import { Secrets } from '../../core/text/secrets';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { withoutTimeouts } from '../../util/without-timeouts';
 import { STREAM_ENDED } from './mcp-failures';
 import { HIDDEN, type OAuthWatch } from './mcp-oauth';
 import { loadAuthProvider, loadHeaders } from './mcp-scope';
@@ -117,7 +118,9 @@ function fetchWith(
 ): typeof fetch {
   return async (url, init) => {
     const headers = new Headers(init?.headers);
-    const send = async (): Promise<Response> => bounded(await fetch(url, { ...init, headers }));
+    // A request to the MCP server has the server's `timeout`, which may be longer than Node's. Logins have only Node's.
+    const limits = String(url) === new URL(server.url).href ? withoutTimeouts() : {};
+    const send = async (): Promise<Response> => bounded(await fetch(url, { ...init, headers, ...limits }));
     oauth?.readHeaders(headers);
     if (oauth !== undefined) {
       // The authorization server does not get the headers of the MCP server.

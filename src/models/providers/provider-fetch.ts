@@ -1,18 +1,12 @@
 /**
  * `fetch` for model providers. It does not follow redirects and has no timeout except that of the step's
- * attempt.
+ * attempt. Models on small machines take minutes to read a prompt.
  */
 import { withStatusOfError } from './error-body';
+import { withoutTimeouts } from '../../util/without-timeouts';
 import { flushWordings } from '../../util/wording';
 
-/** Symbol under which Node's `fetch` stores its dispatcher. Programs replace it to use a proxy. */
-const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
-
 const REDIRECTS = [301, 302, 303, 307, 308];
-
-interface Dispatcher {
-  dispatch(options: object, handler: unknown): boolean;
-}
 
 /** Refuses redirects, since they would send the API key to another host. */
 export const providerFetch: typeof fetch = async (address, init) => {
@@ -30,16 +24,3 @@ export const keylessFetch: typeof fetch = (address, init) => {
   headers.delete('authorization');
   return providerFetch(address, { ...init, headers });
 };
-
-/** Removes Node's timeout of 300 s without a byte. Models on small machines take longer to read a prompt. */
-function withoutTimeouts(): object {
-  // Accessing `Response` for the first time loads the dispatcher.
-  if (typeof Response !== 'function') return {};
-  const { [DISPATCHER]: current } = globalThis as unknown as { readonly [DISPATCHER]?: Dispatcher };
-  if (current === undefined) return {};
-  const dispatcher: Dispatcher = {
-    dispatch: (options, handler) =>
-      current.dispatch({ ...options, headersTimeout: 0, bodyTimeout: 0 }, handler),
-  };
-  return { dispatcher };
-}

@@ -3,7 +3,7 @@ import type { ToolSet } from 'ai';
 import { type CheckedAgent, readChecked } from '../checked-agent';
 import { listJobTools } from '../jobs/job-tools';
 import type { McpServers } from '../mcp/mcp-server';
-import { modelToolName } from '../mcp/active-servers';
+import { modelToolName } from '../mcp/model-tool-name';
 import { MEMORY_RIGHTS } from '../memory/user-memory';
 import { FILE_TOOLS } from '../workspace/file-tools';
 import { SHELL_TOOL } from '../workspace/options';
@@ -72,7 +72,7 @@ function listMcpTools(servers: McpServers): DeclaredTool[] {
         { name: `${server}_*`, rights: {}, option: `${option}.NAME (list the tools in place of 'all')` },
       ];
     return Object.entries(tools).map(([tool, rights]) => ({
-      name: modelToolName(server, tool),
+      name: modelToolName(server, tool, Object.keys(tools)),
       rights,
       option: `${option}.${tool}`,
     }));
