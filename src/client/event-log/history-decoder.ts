@@ -11,6 +11,7 @@ import {
 import { temporal } from '@temporalio/proto';
 import { isQuestionFailure } from '../../core/task/questions';
 import { isRefusal } from '../../core/breaker/refusal';
+import { unwrapRetriedFailure } from '../task/retried-failure';
 import { failureDetails, failureInfo, recordedOfFailure } from '../../core/errors/failure-info';
 import type { RecordedField } from '../../core/attempt/recorded';
 import { type FailureInfo, isHandedBack, isTermTooLow } from '../../core/errors/failures';
@@ -181,7 +182,7 @@ async function activityBody(decoder: Decoder, event: HistoryEvent): Promise<Fact
   const started = event.activityTaskStartedEventAttributes;
   if (started) {
     const { attempt, identity, lastFailure } = started;
-    const last = lastFailure ? await decoder.refusal(lastFailure) : undefined;
+    const last = lastFailure ? await decoder.refusal(unwrapRetriedFailure(lastFailure)) : undefined;
     const failure = omitUndefined({ lastFailure: last?.failure, source: last?.source });
     const scheduledEventId = Number(started.scheduledEventId ?? 0);
     return {

@@ -7,6 +7,7 @@ import type {
   SerializationContext,
 } from '@temporalio/common';
 import { CadreError } from '../../core/errors/failures';
+import { truncate } from '../../core/text/one-line';
 import { isRecord } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Keyring } from '../../storage/encryption/keyring';
@@ -57,6 +58,11 @@ function converterIn<Name extends 'payloadConverter' | 'failureConverter'>(
   }
 }
 
+/** The message of a failure whose own message is in a payload. */
+export const ENCODED_MESSAGE = 'Encoded failure';
+/** Maximum length of the message at the start of an activity's encrypted stack trace. */
+const STACK_MESSAGE_LENGTH = 200;
+
 function hidingMessages(converter: FailureConverter): FailureConverter {
   return {
     errorToFailure: (error, payloads, context) =>
@@ -75,12 +81,16 @@ export function hideMessages(
   context: SerializationContext | undefined,
 ): ProtoFailure {
   const { message, stackTrace, encodedAttributes, cause } = failure;
+  // Temporal drops the encrypted text of a retried failure above 4 KiB, so the stack does not repeat a long message.
+  const isShortened = context?.type === 'activity' && message;
+  const stack = isShortened
+    ? stackTrace?.replaceAll(message, () => truncate(message, STACK_MESSAGE_LENGTH))
+    : stackTrace;
   return {
     ...failure,
-    message: 'Encoded failure',
+    message: ENCODED_MESSAGE,
     stackTrace: '',
-    encodedAttributes:
-      encodedAttributes ?? converter.toPayload({ message, stack_trace: stackTrace }, context),
+    encodedAttributes: encodedAttributes ?? converter.toPayload({ message, stack_trace: stack }, context),
     ...(cause ? { cause: hideMessages(cause, converter, context) } : {}),
   };
 }

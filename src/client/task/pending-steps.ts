@@ -11,6 +11,7 @@ import { readFacts } from '../event-log/history-reader';
 import { type SourceField, sourceInStack } from '../../core/source/error-source';
 import type { StackEntry } from '../../core/saga/compensation-stack';
 import { undoStep } from '../../core/event-log/state';
+import { unwrapRetriedFailure } from './retried-failure';
 
 type PendingActivity = temporal.api.workflow.v1.IPendingActivityInfo;
 
@@ -90,7 +91,7 @@ async function lastError(
   workflowId: string,
   pending: PendingActivity,
 ): Promise<{ readonly message?: string | null | undefined; readonly stack?: string | null | undefined }> {
-  const { lastFailure } = pending;
+  const lastFailure = pending.lastFailure && unwrapRetriedFailure(pending.lastFailure);
   if (!lastFailure?.encodedAttributes)
     return { message: lastFailure?.message, stack: lastFailure?.stackTrace };
   const context = contextOfPending(client, workflowId, pending);

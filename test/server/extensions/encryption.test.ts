@@ -58,6 +58,18 @@ const resumes = defineAgent({
     return input;
   },
 });
+const rambles = defineAgent({
+  name: 'rambles',
+  description: 'fails with its input as the message, and waits in its second attempt',
+  ...text,
+  policy: { retry: { maximumAttempts: 2, initialInterval: 1 } },
+  async act(input, { attempt, task }) {
+    if (attempt === 1) throw new Error(input);
+    waiting.add(task);
+    await gates.pass(task);
+    return 'done';
+  },
+});
 const thinks = modelAgent({
   name: 'thinks',
   description: 'answers',
@@ -77,7 +89,7 @@ const say = defineTask({
   run: (input, { call }) => call(echo, input),
 });
 afterEach(() => gates.openAll());
-const stage = useStage({ agents: [echo, fails, resumes, thinks], tasks: [say, ask] });
+const stage = useStage({ agents: [echo, fails, rambles, resumes, thinks], tasks: [say, ask] });
 let model: ScriptedModel;
 
 beforeAll(async () => {
@@ -120,6 +132,27 @@ function plantedInDatabase(word: string): string[] {
   const bytes = Buffer.concat(files.map((name) => readFileSync(join(stage.folder.path, name))));
   return PLACES.filter((place) => bytes.includes(`${word}-${place}`));
 }
+
+test("a retried step shows its error although that exceeds Temporal's 4 KiB", async () => {
+  const expectShown = async (client: CadreClient, filler: string, shown: RegExp): Promise<void> => {
+    const input = 'The rate service is down'.padEnd(1800, filler);
+    const steps = [{ id: 'quote', agent: 'rambles', input }];
+    const task = await client.startSaga({ name: 'quote', steps });
+    await Promise.race([task.result(), until(() => waiting.has(task.id))]);
+    expect((await task.pending())[0]?.lastFailure).toMatch(shown);
+    gates.open(task.id);
+    await task.result();
+    expect((await all(task.log.events())).find(({ type }) => type === 'stepRetried')).toMatchObject({
+      failure: { type: 'Error', message: expect.stringMatching(shown) as string },
+    });
+  };
+  const stop = await stage.worker({});
+  await expectShown(stage.client(), '€', /^The rate service is down/);
+  await stop();
+  await stage.worker(RIGHT);
+  await expectShown(stage.client(RIGHT), '.', /^The rate service is down/);
+  await expectShown(stage.client(RIGHT), '€', /^Error, which is too large .* log/);
+});
 
 test('the database has no user text with keys, and clear histories stay readable', async () => {
   const tenantBudget = { calls: 100 };

@@ -5,6 +5,7 @@ import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { isGone, livePollers } from '../../../client/deployment/queue';
 import { decodeArrayFromPayloads } from '../../../util/sdk-internals/sdk-client';
 import { contextOfPending } from '../../../client/task/pending-steps';
+import { unwrapRetriedFailure } from '../../../client/task/retried-failure';
 import { describeTask } from '../../../client/task/task-description';
 import { heartbeatIntervalOf } from '../../../core/attempt/heartbeat-interval';
 import { DEFAULT_HEARTBEAT_TIMEOUT } from '../../../core/attempt/policy';
@@ -136,8 +137,8 @@ function isHeartbeatOverdue({ activityOptions, lastHeartbeatTime, lastStartedTim
 }
 
 function explainRetry(activity: Activity, state: TaskState): WaitReason | null {
-  const { lastFailure } = activity;
-  if (!lastFailure) return null;
+  if (!activity.lastFailure) return null;
+  const lastFailure = unwrapRetriedFailure(activity.lastFailure);
   if (lastFailure.timeoutFailureInfo?.timeoutType === TIMEOUT_TYPE_HEARTBEAT) return 'worker';
   const reason = RETRY_REASONS[lastFailure.applicationFailureInfo?.type ?? ''];
   // A compensation fails with the error of the service that it calls.
