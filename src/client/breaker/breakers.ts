@@ -28,7 +28,8 @@ import { queryUntil } from '../deployment/query-awake';
 import { isNotFound, readError } from '../connection/grpc-status';
 import { PRESENT_RUN, readFacts } from '../event-log/history-reader';
 import { memosOf } from '../listing/listed';
-import { noAnswerError } from '../deployment/no-worker';
+import { WORKER_TIME_LIMIT, noAnswerError } from '../deployment/no-worker';
+import { livePollers } from '../deployment/queue';
 import { refusedUpdate } from '../task/refused-update';
 import { listRunning } from '../listing/list-running';
 import { type WatchOptions, watchChanges } from '../watch';
@@ -122,7 +123,10 @@ export class TemporalBreakers {
     checkCommand(key, command);
     const asOf = await readClock(this.client);
     try {
-      const by = await answerBy(this.client, this.cadre, COMMAND_TIME_LIMIT);
+      // A worker that polls may only be busy.
+      const pollers = await livePollers(this.client, breakersQueue(this.cadre)).catch(() => []);
+      const limit = pollers.length > 0 ? WORKER_TIME_LIMIT : COMMAND_TIME_LIMIT;
+      const by = await answerBy(this.client, this.cadre, limit);
       const state = await this.update<BreakerState>(OPERATE_UPDATE, key, command, by);
       return await this.statusOf({ key, state }, { asOf, running: true });
     } catch (error) {

@@ -22,7 +22,7 @@ import {
 } from '../../core/naming/names';
 import { taskRoot } from '../../core/event-log/start-events';
 import { isNotFound, readError } from '../connection/grpc-status';
-import { hasNoWorker } from '../deployment/no-worker';
+import { answeredByWorker, hasNoWorker } from '../deployment/no-worker';
 import { readAccountHistory } from '../event-log/account-history';
 import { NOT_A_SERVICE, listed } from '../listing/listed';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -37,6 +37,8 @@ import { escapedLine } from '../../core/text/details-text';
 
 /** Time limit in ms for the answer of an account. */
 export const ACCOUNT_TIME_LIMIT = 5000;
+/** Time limit in ms for that answer to a person's request, while a worker polls. */
+const BUSY_WORKER_TIME_LIMIT = 10 * 60_000;
 /**
  * Workflow task timeout in ms. If a worker dies, an update waits this long for another worker. Temporal's
  * default is 10 s.
@@ -130,6 +132,14 @@ export class TemporalBudgets {
     } catch (error) {
       throw refusedUpdate(error) ?? error;
     }
+  }
+
+  /** @internal Like {@link exchange}, but outlasts a busy or restarting worker. Throws NoWorker, WorkflowStuck. */
+  async exchangeWithWorker(account: string, message: AccountExchange): Promise<AccountReply> {
+    const to = { id: await this.ids.current(account), queue: taskQueue(this.cadre) };
+    return answeredByWorker(this.client, to, () =>
+      this.exchange(account, message, Date.now() + BUSY_WORKER_TIME_LIMIT),
+    );
   }
 
   /** @internal Stores a message that only settles, for the account's next worker. Safe to repeat with the same message. */

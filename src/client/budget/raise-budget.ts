@@ -20,8 +20,7 @@ import { type TaskState, isOpen } from '../../core/event-log/state';
 import { jobOfTask } from '../../core/thread/job';
 import { threadWorkflowId } from '../../core/thread/turn';
 import { isTurn } from '../../core/thread/turn-of-task';
-import { answerBy } from '../deployment/awake';
-import { ACCOUNT_TIME_LIMIT, TemporalBudgets } from './budgets';
+import { TemporalBudgets } from './budgets';
 import { isNotFound } from '../connection/grpc-status';
 import { storeEarlierSteps } from '../crdt/store-earlier-steps';
 import { readFacts } from '../event-log/history-reader';
@@ -271,8 +270,8 @@ async function sendLimits(
   const { account, limits, revision } = own;
   const message = { worker: randomUUID(), turn: 1, limits, revision, operations: [] };
   try {
-    const by = await answerBy(client, execution.taskQueue, ACCOUNT_TIME_LIMIT);
-    await new TemporalBudgets(client, execution.taskQueue, access.artifacts).exchange(account, message, by);
+    const budgets = new TemporalBudgets(client, execution.taskQueue, access.artifacts);
+    await budgets.exchangeWithWorker(account, message);
   } catch (error) {
     throw await noAnswerError(
       error,
