@@ -19,6 +19,8 @@ export type Architecture = (typeof ARCHITECTURES)[number];
 
 export interface FunctionFolder extends FunctionSize {
   readonly folder: string;
+  /** Folders of the optional packages that have no native code for the function's platform. */
+  readonly leftOut: readonly string[];
 }
 
 /**
@@ -47,10 +49,11 @@ export async function buildFunction(
   };
   await emptyFolder(folder);
   try {
-    await writeFunction({ ...source, workflows: await functionWorkflows(workflowsPath, config) }, folder);
+    const workflows = await functionWorkflows(workflowsPath, config);
+    const leftOut = await writeFunction({ ...source, workflows }, folder);
     const size = await sizeOf(folder);
     checkSize(size);
-    return { folder, ...size };
+    return { folder, ...size, leftOut };
   } catch (error) {
     // The template of an earlier build must not deploy a broken function.
     await removeContents(folder);

@@ -34,17 +34,19 @@ import(url('${HANDLER_FILE}')).then(async ({ handler }) => {
 
 /**
  * Copies the scripts in `folder` to an empty folder, adds `packages` with this machine's native code, and
- * loads the function in a new process. Throws ConfigInvalid if that fails.
+ * loads the function in a new process. Throws ConfigInvalid if that fails. `leftOut`: folders of the optional
+ * packages that the deployed function lacks.
  */
 export async function checkFunction(
   { project, local }: FunctionSource,
   folder: string,
   packages: Packages,
+  leftOut: readonly string[],
 ): Promise<void> {
   const copy = await mkdtemp(join(tmpdir(), 'cadre-function-'));
   try {
     await cp(folder, copy, { recursive: true });
-    await copyPackages(packages, copy, THIS_PLATFORM);
+    await copyPackages(packages, copy, THIS_PLATFORM, leftOut);
     await promisify(execFile)(
       process.execPath,
       [...(local ? [] : LAMBDA_FLAGS), '--no-global-search-paths', '-e', PROGRAM],
@@ -54,17 +56,22 @@ export async function checkFunction(
         timeout: TIMEOUT_SECONDS * 1000,
         killSignal: 'SIGKILL',
       },
-    ).catch(rethrow);
+    ).catch((error: unknown) => rethrow(error, leftOut));
   } finally {
     await rm(copy, { recursive: true, force: true });
   }
 }
 
-function rethrow(error: unknown): never {
+function rethrow(error: unknown, leftOut: readonly string[]): never {
   const { killed = false, stderr = '' } = error as { killed?: boolean; stderr?: string };
   const reason = killed ? `it took more than ${TIMEOUT_SECONDS} s` : stderr.trim() || 'its process ended';
   const hint = MISSING_FILE.test(reason)
     ? 'A function contains the modules that it imports by a fixed name. Add other files with `cadre build lambda --include PATH`'
     : 'See "What a function contains" in docs/reference/operations.md';
-  throw new CadreError('ConfigInvalid', `The built function does not load: ${reason}\n${hint}`);
+  const lines = [`The built function does not load: ${reason}`, ...leftOut.map(describeLeftOut), hint];
+  throw new CadreError('ConfigInvalid', lines.join('\n'));
+}
+
+export function describeLeftOut(folder: string): string {
+  return `The optional package ${folder} is left out, because it has no native code for the function's platform. To include it, install the packages and build on that platform.`;
 }

@@ -23,6 +23,20 @@ export interface Packages {
   /** Folders of the packages that get all their files and dependencies. The others get only what is in `uses`. */
   readonly whole: ReadonlySet<string>;
   readonly uses: ReadonlyMap<string, PackageUse>;
+  /** Folders of the whole packages that only `optionalDependencies` lead to. */
+  readonly optional: ReadonlySet<string>;
+}
+
+/** A package, and its place relative to the function's folder. */
+interface Placement {
+  readonly source: string;
+  readonly target: string;
+}
+
+interface Layout {
+  readonly placements: readonly Placement[];
+  /** Folders of the optional packages that have no native code for the platform. */
+  readonly leftOut: readonly string[];
 }
 
 /** Piscina's optional addon for thread priorities, which Cadre does not set. */
@@ -30,15 +44,39 @@ const PRIORITY_ADDON = '@napi-rs/nice';
 const DEVELOPMENT_FILE = /\.(?:d\.[cm]?ts|[cm]?[jt]s\.map)$/;
 
 /**
- * Copies `packages`, their dependencies and the SDK's native code into the function's `folder`. Throws
- * ConfigInvalid if native code for `platform` is not installed.
+ * Copies `packages`, their dependencies and the SDK's native code into the function's `folder`, except for the packages
+ * in the folders `omitted`. Throws ConfigInvalid if required native code for `platform` is not installed.
  */
-export async function copyPackages(packages: Packages, folder: string, platform: Platform): Promise<void> {
+export async function copyPackages(
+  packages: Packages,
+  folder: string,
+  platform: Platform,
+  omitted: readonly string[] = [],
+): Promise<void> {
   await copySdkAddon(folder, platform);
+  for (const { source, target } of (await layOutPackages(packages, platform, omitted)).placements) {
+    if (packages.whole.has(source)) await copyPackage(source, join(folder, target), platform);
+    else await copyUsedFiles(source, join(folder, target), packages.uses.get(source));
+  }
+}
+
+/** Decides which packages a function for `platform` gets, and where. Throws ConfigInvalid as {@link copyPackages} does. */
+export async function layOutPackages(
+  packages: Packages,
+  platform: Platform,
+  omitted: readonly string[] = [],
+): Promise<Layout> {
+  const placements: Placement[] = [];
+  const leftOut = new Set<string>();
   const hoisted = new Map(packages.imported);
   const place = async (source: string, target: string, inherited: Folders): Promise<void> => {
-    if (packages.whole.has(source)) await copyPackage(source, target, platform);
-    else await copyUsedFiles(source, target, packages.uses.get(source));
+    if (omitted.includes(source)) return;
+    if (packages.whole.has(source) && (await lacksAddon(source, platform))) {
+      if (!packages.optional.has(source)) throw noAddon(source, platform);
+      leftOut.add(source);
+      return;
+    }
+    placements.push({ source, target });
     const nested = new Map(inherited);
     const missing: [source: string, target: string, nested: Folders][] = [];
     for (const [name, path] of listDependencies(source, packages)) {
@@ -47,16 +85,12 @@ export async function copyPackages(packages: Packages, folder: string, platform:
       // As in npm, a second version of a package is nested under the package that needs it.
       const isFirst = visible === undefined;
       (isFirst ? hoisted : nested).set(name, path);
-      missing.push([
-        path,
-        join(isFirst ? folder : target, 'node_modules', name),
-        isFirst ? new Map() : nested,
-      ]);
+      missing.push([path, join(isFirst ? '' : target, 'node_modules', name), isFirst ? new Map() : nested]);
     }
     for (const dependency of missing) await place(...dependency);
   };
-  for (const [name, source] of packages.imported)
-    await place(source, join(folder, 'node_modules', name), new Map());
+  for (const [name, source] of packages.imported) await place(source, join('node_modules', name), new Map());
+  return { placements, leftOut: [...leftOut] };
 }
 
 function listDependencies(source: string, { whole, uses }: Packages): Folders {
@@ -75,9 +109,13 @@ async function copyUsedFiles(source: string, target: string, use: PackageUse | u
   }
 }
 
-async function copyPackage(source: string, target: string, platform: Platform): Promise<void> {
+/** Returns true if a package has native code, but none for `platform`. */
+async function lacksAddon(source: string, platform: Platform): Promise<boolean> {
   const usable = await Promise.all(addonsOf(source).map((file) => runsOn(file, platform)));
-  if (usable.length > 0 && !usable.includes(true)) throw noAddon(source, platform);
+  return usable.length > 0 && !usable.includes(true);
+}
+
+async function copyPackage(source: string, target: string, platform: Platform): Promise<void> {
   for (const file of filesOf(source)) {
     const isNeeded = file.endsWith('.node') ? await runsOn(file, platform) : !DEVELOPMENT_FILE.test(file);
     if (isNeeded) await copy(file, join(target, relative(source, file)));

@@ -15,6 +15,7 @@ import {
   packageOf,
 } from './installed-package';
 import type { Packages } from './copy-packages';
+import { ImportGraph } from './import-graph';
 import { type PackageUse, tracePackages } from './trace-packages';
 import { DIST } from '../../../util/package-folders';
 
@@ -42,6 +43,7 @@ export class ExternalPackages {
   /** Folders of the packages that are copied only because of {@link addUndeclaredImports}. */
   private readonly shared = new Set<string>();
   private uses: ReadonlyMap<string, PackageUse> = new Map();
+  private readonly graph = new ImportGraph();
 
   /**
    * `unused`: packages that Cadre imports on demand, and that this function does not need.
@@ -127,7 +129,13 @@ export class ExternalPackages {
 
   /** Returns what to copy, after the last call of {@link addUndeclaredImports}. */
   listPackages(): Packages {
-    return { imported: this.copied, whole: this.findWholePackages(), uses: this.uses };
+    const { copied, uses, graph } = this;
+    const whole = this.findWholePackages();
+    for (const importer of whole) for (const found of dependenciesOf(importer)) graph.add(importer, found);
+    for (const [importer, { imports }] of uses)
+      for (const [name, folder] of imports) graph.add(importer, { name, folder });
+    const optional = new Set([...whole].filter((folder) => graph.isOptional(folder)));
+    return { imported: copied, whole, uses, optional };
   }
 
   /** Returns the folders of the packages that need all their files, and of their declared dependencies. */
@@ -162,7 +170,9 @@ export class ExternalPackages {
     const isOptional = isInPackage && !isRelativePath(path) && !path.startsWith('#');
     if (errors.length > 0) return isOptional ? { external: true } : undefined;
     const found = packageOf(file);
-    if (found === undefined || !this.mustCopy(found)) return undefined;
+    if (found === undefined) return undefined;
+    this.graph.add(packageOf(importer)?.folder, found);
+    if (!this.mustCopy(found)) return undefined;
     const isTaken = (this.copied.get(found.name) ?? found.folder) !== found.folder;
     const name = isTaken ? `${found.name}@${manifestOf(found.folder).version}` : found.name;
     this.copied.set(name, found.folder);
@@ -174,9 +184,10 @@ export class ExternalPackages {
   }
 
   /** Decides most imports without `build.resolve`, which reads all parent folders again in each call. */
-  private isBundled({ path, resolveDir }: OnResolveArgs): boolean {
+  private isBundled({ path, importer, resolveDir }: OnResolveArgs): boolean {
     const named = findImportedPackage(path, resolveDir);
     if (named === undefined) return isRelativePath(path);
+    this.graph.add(packageOf(importer)?.folder, named);
     const found = packageOf(named.folder);
     return found !== undefined && !this.mustCopy(found);
   }

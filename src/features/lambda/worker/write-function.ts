@@ -6,7 +6,7 @@ import { WORKFLOWS_FILE } from '../../../util/built-function';
 import { buildId } from '../../../workers/build-id';
 import { type FunctionSource, bundleFunction } from './bundle-function';
 import { checkFunction } from './check-function';
-import { type Platform, copyPackages } from './copy-packages';
+import { type Packages, type Platform, copyPackages, layOutPackages } from './copy-packages';
 import type { FunctionWorkflows } from './function-workflows';
 import { CadreError } from '../../../core/errors/failures';
 
@@ -19,8 +19,11 @@ export interface FunctionBuild extends FunctionSource {
   readonly include: readonly string[];
 }
 
-/** Writes to the empty `folder`. Throws ConfigInvalid if the function cannot be bundled or does not load. */
-export async function writeFunction(source: FunctionBuild, folder: string): Promise<void> {
+/**
+ * Writes to the empty `folder`. Returns the folders of the optional packages that it has left out. Throws ConfigInvalid
+ * if the function cannot be bundled or does not load.
+ */
+export async function writeFunction(source: FunctionBuild, folder: string): Promise<readonly string[]> {
   const { code, converters } = source.workflows;
   const model = process.env['CADRE_MODEL'] ?? '';
   const built = { sdk: sdkVersion(), build: buildId(), team: source.team, model };
@@ -28,15 +31,22 @@ export async function writeFunction(source: FunctionBuild, folder: string): Prom
   let bundle = await bundleFunction(scripts, folder, built);
   await writeFile(join(folder, WORKFLOWS_FILE), code);
   await includeFiles(source.include, source.project, folder);
+  const check = async (packages: Packages): Promise<readonly string[]> => {
+    const layout = await layOutPackages(packages, source.platform);
+    await checkFunction(source, folder, packages, layout.leftOut);
+    return layout.leftOut;
+  };
+  let leftOut: readonly string[];
   try {
-    await checkFunction(source, folder, bundle.packages);
+    leftOut = await check(bundle.packages);
   } catch (error) {
     if (bundle.reordered.length === 0) throw error;
     // Copies keep their order of imports. They are the second choice, because they are larger and load more slowly.
     bundle = await bundleFunction(scripts, folder, built, bundle.reordered);
-    await checkFunction(source, folder, bundle.packages);
+    leftOut = await check(bundle.packages);
   }
   await copyPackages(bundle.packages, folder, source.platform);
+  return leftOut;
 }
 
 /** Copies `paths` from `project` to the same place in the function's `folder`. Throws ConfigInvalid. */

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, realpathSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { THIS_PLATFORM } from '../../../../src/features/lambda/worker/copy-packages';
+import { type Platform, THIS_PLATFORM } from '../../../../src/features/lambda/worker/copy-packages';
 import { writeFunction } from '../../../../src/features/lambda/worker/write-function';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
@@ -10,23 +10,32 @@ const project = TemporaryFolder.ofEachTest();
 const output = TemporaryFolder.ofEachTest();
 const READ = "require('fs').readFileSync(__dirname + '/data.txt', 'utf8')";
 
-/** Builds a function from `code`, and returns the result of its `handler`. */
-async function run(code: string, include: readonly string[] = []): Promise<string> {
+/** Builds a function from `code`, and returns the folders of the packages that it leaves out. */
+function build(
+  code: string,
+  include: readonly string[] = [],
+  platform: Platform = THIS_PLATFORM,
+): Promise<readonly string[]> {
   const root = realpathSync(project.path);
   project.write('main.js', code);
-  await writeFunction(
+  return writeFunction(
     {
       entry: "export * from './main.js';",
       project: root,
       local: false,
       hasShell: false,
-      platform: THIS_PLATFORM,
+      platform,
       team: '',
       workflows: { code: '', converters: '' },
       include: include.map((path) => join(root, path)),
     },
     output.path,
   );
+}
+
+/** Builds a function from `code`, and returns the result of its `handler`. */
+async function run(code: string, include: readonly string[] = []): Promise<string> {
+  await build(code, include);
   const program = "import('./index.js').then(({ handler }) => process.stdout.write(handler()))";
   return execFileSync(process.execPath, ['-e', program], { cwd: output.path, encoding: 'utf8' });
 }
@@ -68,6 +77,51 @@ test('a copied package gets the generated client next to it in the store of pnpm
   symlinkSync(join(project.path, store, '@prisma/client'), join(project.path, 'node_modules/@prisma/client'));
   expect(await run(QUERY)).toBe('orders,true');
   expect(existsSync(join(output.path, 'node_modules', 'prisma'))).toBe(false);
+});
+
+describe('an addon of a Mac in a function for Linux', () => {
+  const LINUX = { os: 'linux', cpu: process.arch };
+  const ADDON = 'The binary of a Mac'.padEnd(64);
+  const OPTIONAL = '{ "optionalDependencies": { "probe": "*" } }';
+  const TRIES = "try { require('probe'); } catch {}";
+
+  function writeFiles(files: Readonly<Record<string, string>>): void {
+    for (const [name, text] of Object.entries({ 'probe/index.js': '', 'probe/a.node': ADDON, ...files }))
+      project.write(`node_modules/${name}`, text);
+  }
+
+  test('is left out if only optional dependencies of bundled and copied packages lead to it', async () => {
+    writeFiles({
+      'bundled/package.json': OPTIONAL,
+      'bundled/index.js': TRIES,
+      'copied/package.json': '{ "optionalDependencies": { "wrapper": "*" } }',
+      'copied/index.js': "exports.folder = __dirname; try { require('wrapper'); } catch {}",
+      'wrapper/package.json': '{ "dependencies": { "probe": "*" } }',
+      'wrapper/index.js': "require('probe');",
+    });
+    const leftOut = await build(
+      "import 'bundled'; import 'copied'; export const handler = () => '';",
+      [],
+      LINUX,
+    );
+    expect(leftOut).toEqual([expect.stringMatching(/node_modules.probe$/)]);
+    expect(existsSync(join(output.path, 'node_modules/probe'))).toBe(false);
+  });
+
+  test.each([
+    ['the project imports it too', TRIES, "import 'probe';", /Expected native code for linux .*probe/],
+    ['its package does not load without it', "require('probe');", '', /optional package .*probe is left out/],
+    ["it is Prisma's engine", TRIES, "import '@prisma/client';", /Expected native code .*\.prisma/],
+  ])('refuses the build if %s', async (_title, script, imports, message) => {
+    writePrisma('node_modules');
+    writeFiles({
+      'bundled/package.json': OPTIONAL,
+      'bundled/index.js': script,
+      '.prisma/client/engine.node': ADDON,
+    });
+    const code = `import 'bundled'; ${imports} export const handler = () => '';`;
+    await expect(build(code, [], LINUX)).rejects.toThrow(message);
+  });
 });
 
 test('a package gets its files if it is imported by a path or by an entry of imports', async () => {
