@@ -57,7 +57,7 @@ export interface ScriptedModelOptions {
   readonly port?: number;
   /**
    * Also refuses what the provider of the requested model refuses, with its status and error body: a retired
-   * model, an unsupported effort, tool choice or input type, half of an emoji, and earlier answers whose
+   * model, an unsupported effort, tool choice, tool schema or input type, half of an emoji, and earlier answers whose
    * reasoning or tool call ids the provider does not accept. Default false.
    */
   readonly strict?: boolean;
