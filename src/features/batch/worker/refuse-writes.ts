@@ -52,7 +52,7 @@ export function refuseWritesOfAgents(
 }
 
 /** `problem` names the write. */
-export function writesRefused(problem: string): CadreError {
+function writesRefused(problem: string): CadreError {
   return new CadreError(
     'InputInvalid',
     `${problem}. An evaluation runs real writes for each row: mark lookups with \`effect: 'read'\`, or point the writes at fake services and add --allow-writes (\`allowWrites\` in code)`,

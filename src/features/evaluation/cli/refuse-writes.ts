@@ -1,6 +1,0 @@
-export {
-  refuseWritesOfAgents,
-  refuseWritesOfPlan,
-  refuseWritesOfRun,
-  writesRefused,
-} from '../../batch/worker/refuse-writes';
