@@ -1,3 +1,4 @@
+import { ToolLoopAgent } from 'ai';
 import { z } from 'zod';
 import { Client } from '@temporalio/client';
 import { CadreClient } from '../../src/assembly/cadre-client';
@@ -78,7 +79,11 @@ test('valid definitions and copies of agents cause no warning', () => {
   ).toEqual([]);
 });
 
-test('an option that a model agent does not use causes a warning', () => {
-  const writer = { ...named, instructions: 'Write.', rights: {} };
-  expect(warningsOf(() => modelAgent(writer))).toEqual(['`rights` of the agent "other" has no effect']);
+test.each<[string, object]>([
+  ['rights', { instructions: 'Write.', rights: { pay: { approval: true } } }],
+  ['instructions', { agent: new ToolLoopAgent({ model: 'openai/gpt-6-luna' }), instructions: 'Never pay.' }],
+])('a model agent refuses `%s` if it would not apply them', (field, options) => {
+  expect(() => modelAgent({ ...named, ...options } as never)).toThrow(
+    `\`${field}\` of the agent "other" has no effect`,
+  );
 });

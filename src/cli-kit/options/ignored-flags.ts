@@ -1,4 +1,4 @@
-/** Warns of flags that a command accepts but does not use. */
+/** Warns of flags that a command accepts but does not use, and refuses repetitions that would lose a value. */
 import { statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { Output } from '../output';
@@ -30,6 +30,9 @@ const withoutFlag = (flag: string): Condition => ({
 const ALWAYS: Condition = { applies: () => true, reason: 'on this command' };
 const CONNECTION = ['--address', '--namespace', '--profile'];
 const TEAM = ['--cadre', '--config'];
+
+/** Flags whose earlier value must not be lost: a limit, the data of a task, or whose data a command changes. */
+const ONLY_ONCE = ['--budget', '--input', '--context', '--tenant', '--owner'];
 
 const RULES: readonly Rule[] = [
   {
@@ -110,8 +113,12 @@ function watchFlags(command: Command, given: Set<string>): void {
     let earlier: string | undefined;
     command.on(`option:${option.name()}`, (value: string | undefined) => {
       const isRepeatable = Array.isArray(command.getOptionValue(option.attributeName()));
-      if (earlier !== undefined && earlier !== value && !isRepeatable)
-        warnOfFlag(`${flag} ${earlier}`, `because a later ${flag} replaces it`);
+      const isReplaced = earlier !== undefined && earlier !== value && !isRepeatable;
+      if (isReplaced && ONLY_ONCE.includes(flag)) {
+        const advice = flag === '--budget' ? `Write --budget ${earlier},${value}` : 'Remove one of them';
+        command.error(`error: ${flag} is given twice, with different values. ${advice}`);
+      }
+      if (isReplaced) warnOfFlag(`${flag} ${earlier}`, `because a later ${flag} replaces it`);
       earlier = value;
       given.add(flag);
     });

@@ -65,7 +65,7 @@ test('an output format that cannot be written is refused', () => {
   expect(() => checkResultsPath('results.xlsx')).toThrow(/\.csv.*JSON Lines/);
 });
 
-test('a column that fills no field is named', async () => {
+test('a column that fills no field is named, and a misspelt one is refused', async () => {
   const task = defineTask({
     name: 'note',
     description: 'a note',
@@ -74,10 +74,16 @@ test('a column that fills no field is named', async () => {
       throw new Error('not planned here');
     },
   });
-  writeFileSync(join(folder.path, 'a.csv'), 'ID,Text,Amout\n1,a,2');
-  expect(await checkFields(join(folder.path, 'a.csv'), task)).toEqual([
-    'The task "note" does not use these columns of a.csv: Amout. Its fields are text, amount',
+  const check = (columns: string): Promise<readonly string[]> => {
+    writeFileSync(join(folder.path, 'a.csv'), `ID,Text,${columns}\n1,a,${columns.replaceAll(/\w+/g, '2')}`);
+    return checkFields(join(folder.path, 'a.csv'), task);
+  };
+  expect(await check('Price')).toEqual([
+    'The task "note" does not use these columns of a.csv: Price. Its fields are text, amount',
   ]);
+  for (const typo of ['Amout', 'Ammount', 'Amuont', 'Amoumt'])
+    await expect(check(typo)).rejects.toThrow(`The column "${typo}" of a.csv fills no field`);
+  for (const other of ['Amount2', 'Amounts,Amount']) expect(await check(other)).toHaveLength(1);
 });
 
 test('a column named by a year keeps its place', async () => {
