@@ -6,6 +6,7 @@ import { ANYTHING, invalid, without } from '../activities/definition/agent-field
 import { type Agent, defineAgent, type AnyAgent } from '../activities/define-agent';
 import { type JsonSchema, jsonSchemaOf } from '../activities/schemas/json-schema';
 import { CadreError } from '../core/errors/failures';
+import { ignoredOptions } from '../core/errors/ignored-options';
 import { isRecord, valueAt } from '../core/values/json';
 import { warnOfIgnored } from '../util/warn-of-options';
 import { act } from './act';
@@ -193,7 +194,7 @@ export function modelAgent<Input, Output>(
       definition.effect,
     );
   if (output !== undefined) checkOutput(definition.name, output);
-  warnOfUnused(definition.name, { ...definition });
+  checkUnused(definition.name, { ...definition });
   const factory = 'agent' in definition ? makeAgentLoop(definition) : makeModelLoop(definition);
   const toolNames = Object.keys(('agent' in definition ? definition.rights : definition.tools) ?? {});
   const delegates = readDelegates(definition.name, definition, toolNames);
@@ -291,15 +292,18 @@ function checkBoard(
     throw invalid(name, 'tools', "without the name of the board's tool", POST_NOTE);
 }
 
-function warnOfUnused(name: string, definition: Record<string, unknown>): void {
+/** Throws ConfigInvalid for an option that the agent would not apply, such as an approval in `rights`. */
+function checkUnused(name: string, definition: Record<string, unknown>): void {
   const owner = `the agent "${name}"`;
   warnOfIgnored(owner, definition, ['resumable'], 'a model agent sets it itself');
   const unused = MODEL_FIELDS.filter(
     (field) => field !== 'instructions' || typeof definition[field] !== 'function',
   );
-  if ('agent' in definition)
-    warnOfIgnored(owner, definition, unused, 'set it on the ToolLoopAgent in `agent`');
-  else warnOfIgnored(owner, definition, ['rights'], 'set the rights on each tool');
+  const [problem] =
+    'agent' in definition
+      ? ignoredOptions(owner, definition, unused, 'set it on the ToolLoopAgent in `agent`')
+      : ignoredOptions(owner, definition, ['rights'], 'set the rights on each tool');
+  if (problem !== undefined) throw new CadreError('ConfigInvalid', problem);
 }
 
 /**

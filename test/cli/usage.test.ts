@@ -124,8 +124,8 @@ test.each<[string[], string[]]>([
   [['run', ' ', '--detach', '--follow'], ['--follow has no effect with --detach']],
   [['run', ' ', '--follow', '--reports', 'x'], []],
   [
-    ['run', ' ', '--budget', 'calls=2', '--budget', 'money=1'],
-    ['--budget calls=2 has no effect because a later --budget replaces it'],
+    ['run', ' ', '--reports', 'a', '--reports', 'b'],
+    ['--reports a has no effect because a later --reports replaces it'],
   ],
   [['fork', 'x', '--set', 'a', '--set', 'b'], []],
   [['saga', 'check', 'x', '--namespace', 'x'], ['--namespace has no effect on this command']],
@@ -135,6 +135,11 @@ test.each<[string[], string[]]>([
 ])('%j warns of %j on standard error', async (args, warnings) => {
   const { stderr } = await cli.run(args);
   expect(stderr.match(/--.* has no effect [^.]*/g) ?? []).toEqual(warnings);
+});
+
+test('a second --budget is refused, because it would remove the first limit', async () => {
+  const { code, stderr } = await cli.run(['run', ' ', '--budget', 'calls=2', '--budget', 'money=1']);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('Write --budget calls=2,money=1')]);
 });
 
 const commandsIn = (help: string) => help.match(/(?<=^ {2})(?!cadre)[a-z][a-z-]*(?= )/gm);

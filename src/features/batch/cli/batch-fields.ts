@@ -5,6 +5,7 @@ import { type RowSource, sourceOf } from '../client/given-rows';
 import { CadreError } from '../../../core/errors/failures';
 import { isRecord } from '../../../core/values/json';
 import { rowFileField } from '../worker/row-file-field';
+import { refuseMisspeltColumns } from './refuse-misspelt-columns';
 import { NO_STORE } from '../../../storage/store-file';
 
 /** Rows that are checked. One wrong row must not stop the others. */
@@ -56,6 +57,9 @@ function unusedColumns(columns: readonly string[], task: Task, source: string): 
   // The batch itself uses `id`.
   const unused = columns.filter((column) => !used.has(column) && column.toLowerCase() !== 'id');
   if (fields.isOpen || unused.length === 0) return [];
+  const filled = new Set(used.values());
+  const unfilled = fields.all.filter((field) => !filled.has(field)).map(({ name }) => name);
+  refuseMisspeltColumns(source, unused, unfilled);
   const names = fields.all.map(({ name }) => name).join(', ');
   return [
     `The task "${task.name}" does not use these columns of ${source}: ${unused.join(', ')}. Its fields are ${names}`,
