@@ -30,6 +30,7 @@ import { RowOrder } from './row-order';
 import { StoredRows } from './stored-rows';
 import { type UndoReport, undoReport } from './undo-report';
 import { contextOfPending, lastFailureOf } from '../../../client/task/pending-steps';
+import { unwrapRetriedFailure } from '../../../client/task/retried-failure';
 import { type BatchTotals, NO_ROWS } from '../../../core/task/rows';
 import { readThroughOutage } from './read-through-outage';
 import { findUndo } from '../../../client/task/undo-status';
@@ -186,7 +187,8 @@ export class BatchHandle implements AsyncIterable<RowResult> {
     };
     let problem: string | undefined;
     for (const pending of raw.pendingActivities ?? []) {
-      const { heartbeatDetails, lastFailure } = pending;
+      const { heartbeatDetails } = pending;
+      const lastFailure = pending.lastFailure && unwrapRetriedFailure(pending.lastFailure);
       // A worker that stops hands its rows to another one.
       if (lastFailure?.applicationFailureInfo?.type !== ('HandedBack' satisfies FailureType))
         problem = (await lastFailureOf(this.temporal, this.id, pending)) || problem;
