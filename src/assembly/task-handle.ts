@@ -11,6 +11,8 @@ import { type TaskResult, type TaskState, resultOf } from '../core/event-log/sta
 import type { LoggedTaskEvent } from '../core/event-log/projection';
 import type { HumanDecision } from '../core/task/human-input';
 import { DISMISSED_TURN, isDismissed } from '../core/thread/dismissal';
+import { STOP_UPDATE, type StopRequest, checkStoppable } from '../core/delegation/stop-requests';
+import { type CancelOptions, readCancelOptions } from '../client/task/cancel-options';
 import type { ArtifactStore } from '../storage/artifact-store';
 import { loadAll } from '../storage/stored-values';
 import {
@@ -290,10 +292,21 @@ export class TaskHandle<Result = Record<string, unknown>> {
   }
 
   /**
-   * Cancels the task. The `signal` of each running agent aborts after about 2 s. Throws
-   * TaskNotFound.
+   * Cancels the task. The `signal` of each running agent aborts after about 2 s. Throws TaskNotFound.
+   *
+   * With `step`, stops and undoes only that call and its calls. Its caller gets a failure, and the other steps continue.
+   * Throws CancelRefused if the step has ended, is no call, is a pivot or comes after one. Throws NoWorker if no worker
+   * runs workflows for 30 s.
+   *
+   * @example
+   * await task.cancel({ step: 'lead.analyst-3' });
    */
-  async cancel(): Promise<void> {
+  async cancel(options: CancelOptions = {}): Promise<void> {
+    const request = readCancelOptions(options);
+    if (request !== undefined) {
+      checkStoppable((await this.describe()).state, request);
+      return this.update(STOP_UPDATE, request);
+    }
     try {
       await this.client.workflow.getHandle(this.id).cancel();
     } catch (error) {
@@ -425,10 +438,10 @@ export class TaskHandle<Result = Record<string, unknown>> {
   /**
    * Sends an update to the task. Throws NoWorker, or the error with which the workflow rejected the update.
    */
-  private async update(name: string, message: HumanAnswer | HumanDecision): Promise<void> {
+  private async update(name: string, message: HumanAnswer | HumanDecision | StopRequest): Promise<void> {
     const task = this.client.workflow.getHandle(this.id);
     const send = (): Promise<unknown> =>
-      task.executeUpdate<unknown, [HumanAnswer | HumanDecision]>(name, { args: [message] });
+      task.executeUpdate<unknown, [typeof message]>(name, { args: [message] });
     try {
       const { status, taskQueue: queue } = await task.describe();
       // The server rejects updates of an ended workflow, so this needs no worker.
@@ -448,12 +461,18 @@ export class TaskHandle<Result = Record<string, unknown>> {
    */
   private async refusal(
     update: string,
-    { step }: HumanAnswer | HumanDecision,
+    { step }: { readonly step: string },
     error: unknown,
   ): Promise<unknown> {
     const { state } = await this.describe();
-    const type = update === ANSWER_UPDATE ? 'NotAsked' : 'NotParked';
     const details = { task: this.id, step };
+    if (update === STOP_UPDATE)
+      return new CadreError(
+        'CancelRefused',
+        `The step "${step}" cannot be stopped, because its task has ended`,
+        { cause: error, details },
+      );
+    const type = update === ANSWER_UPDATE ? 'NotAsked' : 'NotParked';
     return new CadreError(type, `${this.id} does not wait for a person: the task is ${state.phase.kind}`, {
       cause: error,
       details,

@@ -34,6 +34,7 @@ import {
 import type { RowAddress, TaskState } from '../core/event-log/state';
 import type { HumanDecision } from '../core/task/human-input';
 import { DISMISS_UPDATE } from '../core/thread/dismissal';
+import { STOP_UPDATE, type StopRequest } from '../core/delegation/stop-requests';
 import type { TaskMessage } from '../core/delegation/types';
 import type { BoardAnswer, PostedNote } from '../core/board/notes';
 
@@ -66,6 +67,9 @@ export const resolveUpdate = defineUpdate<HumanDecision, [HumanDecision]>(RESOLV
 
 /** Ends a turn that waits only for approvals or browser calls. Otherwise it is rejected as `NotAsked`, or returns false. */
 export const dismissUpdate = defineUpdate<boolean>(DISMISS_UPDATE);
+
+/** Stops one call, while the other steps continue. Rejected as `CancelRefused` if the step cannot be stopped. */
+export const stopUpdate = defineUpdate<void, [StopRequest]>(STOP_UPDATE);
 
 /** Notifies a `lock` that its holder has ended. Signals from other senders are ignored. */
 export const releaseSignal = defineSignal<[LockRelease]>(RELEASE_SIGNAL);

@@ -5,20 +5,31 @@
 import { nextTick } from 'node:process';
 import { setImmediate } from 'node:timers';
 import { promiseHooks } from 'node:v8';
+import { isRecord } from '../../core/values/json';
 import { type UnrecordedRead, watchUnrecordedReads } from './unrecorded-reads';
 
 const RACES = ['race', 'any'] as const;
-type Race = (contestants: readonly unknown[]) => Promise<unknown>;
+/** Methods of a promise whose handlers do not get its value. */
+const PASSING = ['catch', 'finally'] as const;
+
+type Method<Result> = (this: unknown, argument: unknown) => Result;
 
 export class Bursts {
   /** True during a burst. Code that runs at other times has awaited something else. */
   isActive = false;
   /** The first value that the function has read although a replay gets another one. */
   unrecordedRead: UnrecordedRead | undefined;
+  /** True once the function has called `AbortSignal.timeout`. */
+  hasTimerSignal = false;
   /** The promises that `then` and `await` derived from each promise. */
   private readonly derived = new WeakMap<Promise<unknown>, Promise<unknown>[]>();
   /** Derived promises that only report to a race that is decided. */
   private readonly decided = new WeakSet<Promise<unknown>>();
+  private readonly races = new WeakSet<Promise<unknown>>();
+  /** Derived promises that have decided a race. */
+  private readonly winners = new WeakSet<Promise<unknown>>();
+  /** Derived promises that pass a value on without showing it to a handler. */
+  private readonly passing = new WeakSet<Promise<unknown>>();
   private readonly rejected = new Map<Promise<unknown>, unknown>();
   /** Promises that were not derived from another one. */
   private readonly roots = new WeakSet<Promise<unknown>>();
@@ -27,6 +38,8 @@ export class Bursts {
    * and the hooks do not report to which promise.
    */
   private readonly relays = new WeakSet<Promise<unknown>>();
+  /** The values that relays have given to the function. */
+  private readonly relayed = new Set<unknown>();
 
   /** Runs `start`, which must not throw, and everything that follows from it. */
   take(start: () => void): Promise<void> {
@@ -38,16 +51,20 @@ export class Bursts {
         void Promise.resolve().then(() =>
           nextTick(() => {
             stopHook();
-            stopWatching();
+            for (const restore of restores) restore();
             stopReads?.();
             this.isActive = false;
             // An unhandled rejection would end the worker, although the function may await the promise later.
-            for (const promise of made) promise.catch((error: unknown) => this.rejected.set(promise, error));
+            for (const promise of made)
+              promise.then(
+                (step) => this.relays.has(promise) && isRecord(step) && this.relayed.add(step['value']),
+                (error: unknown) => this.rejected.set(promise, error),
+              );
             resolve();
           }),
         );
         const stopHook = this.watchPromises(made);
-        const stopWatching = this.watchRaces(made);
+        const restores = [...this.watchRaces(made), ...this.watchPassing(), this.watchTimerSignals()];
         const stopReads = this.unrecordedRead
           ? undefined
           : watchUnrecordedReads((read) => (this.unrecordedRead = read));
@@ -61,6 +78,23 @@ export class Bursts {
   hasLost(promise: Promise<unknown>): boolean {
     return (
       this.decided.has(promise) || (this.derived.get(promise)?.every((next) => this.hasLost(next)) ?? false)
+    );
+  }
+
+  /** Returns true if `promise` has lost a race and has won none, and if no handler or `await` gets its value. */
+  hasOnlyLost(promise: Promise<unknown>): boolean {
+    const receivers = this.listReceivers(promise);
+    return receivers.length > 0 && receivers.every((one) => this.decided.has(one) && !this.winners.has(one));
+  }
+
+  /** Returns true if the function may have received `value` in a way that {@link hasOnlyLost} cannot see. */
+  hasRelayed(value: unknown): boolean {
+    return this.relayed.has(value);
+  }
+
+  private listReceivers(promise: Promise<unknown>): Promise<unknown>[] {
+    return (this.derived.get(promise) ?? []).flatMap((next) =>
+      this.passing.has(next) ? this.listReceivers(next) : [next],
     );
   }
 
@@ -78,44 +112,68 @@ export class Bursts {
       after: () => void (reacting = undefined),
       settled: (promise) => {
         if (promise === reacting && this.roots.has(promise)) this.relays.add(promise);
+        if (reacting !== undefined && this.races.has(promise)) this.winners.add(reacting);
       },
     }) as () => void;
   }
 
-  /**
-   * Wraps `Promise.race` and `Promise.any` until the returned function is called. Promise hooks cannot tell them
-   * from `Promise.all`. No other code runs during a burst.
-   */
-  private watchRaces(made: readonly Promise<unknown>[]): () => void {
-    const { decided } = this;
-    const originals = RACES.map((name) => [name, Reflect.get(Promise, name) as Race] as const);
-    for (const [name, original] of originals) {
-      Reflect.set(Promise, name, function (this: unknown, given: Iterable<unknown>) {
-        const contestants = [...given];
+  /** Promise hooks cannot tell `Promise.race` and `Promise.any` from `Promise.all`. */
+  private watchRaces(made: readonly Promise<unknown>[]): (() => void)[] {
+    return RACES.map((name) =>
+      wrapMethod<Promise<unknown>>(Promise, name, (original, given) => {
+        const contestants = [...(given as Iterable<unknown>)];
         const before = made.length;
-        const race = original.call(this, contestants);
+        const race = original(contestants);
         const reporters = made.slice(before).filter((promise) => promise !== race);
+        this.races.add(race);
         return race.finally(() => {
-          for (const promise of reporters) decided.add(promise);
+          for (const promise of reporters) this.decided.add(promise);
         });
-      });
-    }
-    return () => {
-      for (const [name, original] of originals) Reflect.set(Promise, name, original);
-    };
+      }),
+    );
   }
 
-  /** Returns the first rejection that the function has neither awaited nor caught. */
-  unhandled(): { readonly error: unknown } | undefined {
+  private watchPassing(): (() => void)[] {
+    return PASSING.map((name) =>
+      wrapMethod<Promise<unknown>>(Promise.prototype, name, (original, handler) => {
+        const next = original(handler);
+        this.passing.add(next);
+        return next;
+      }),
+    );
+  }
+
+  private watchTimerSignals(): () => void {
+    return wrapMethod(AbortSignal, 'timeout', (original, delay) => {
+      this.hasTimerSignal = true;
+      return original(delay);
+    });
+  }
+
+  /** Returns the first rejection that the function has neither awaited nor caught, unless `isExpected` accepts its error. */
+  unhandled(isExpected = (_error: unknown): boolean => false): { readonly error: unknown } | undefined {
     const relayed = [...this.rejected].flatMap(([promise, error]) =>
       this.relays.has(promise) ? [error] : [],
     );
     for (const [promise, error] of this.rejected) {
-      if (this.derived.has(promise)) continue;
+      if (this.derived.has(promise) || isExpected(error)) continue;
       // Each relay has taken its error from one promise that seems to have no handler.
       if (!relayed.includes(error)) return { error };
       relayed.splice(relayed.indexOf(error), 1);
     }
     return undefined;
   }
+}
+
+/** Wraps a method with one parameter until the returned function is called. No other code runs during a burst. */
+function wrapMethod<Result>(
+  owner: object,
+  name: string,
+  wrapper: (original: Method<Result>, argument: unknown) => Result,
+): () => void {
+  const original = Reflect.get(owner, name) as Method<Result>;
+  Reflect.set(owner, name, function (this: unknown, argument: unknown) {
+    return wrapper(original.bind(this), argument);
+  });
+  return () => void Reflect.set(owner, name, original);
 }

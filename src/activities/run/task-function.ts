@@ -9,6 +9,7 @@ import { PERSON } from '../../core/naming/names';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { readQuestion } from '../questions/ask';
 import { CallMatcher, type MatchedCall, invalidCall } from '../delegation/call-matcher';
+import type { StopOptions } from '../delegation/call';
 import { durationMs } from '../definition/policy-fields';
 import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
@@ -21,6 +22,8 @@ import type { Replay } from '../../core/delegation/pass';
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
+type CallArguments = Parameters<CallMatcher['call']>;
+
 type RunOperations = Omit<RunContext, keyof ScopeFields>;
 
 /** A call whose promise is pending. */
@@ -30,6 +33,9 @@ export interface OpenCall {
   readonly burst: number;
   /** Present if the call is neither a wait nor a question. */
   readonly isAgent?: true;
+  readonly isPivot?: true;
+  readonly signal?: AbortSignal;
+  readonly promise: Promise<unknown>;
   /** Name and schema of the awaited message. */
   readonly message?: string;
   readonly schema?: StandardSchemaV1;
@@ -47,6 +53,13 @@ export class TaskFunction {
   /** Estimated size of the values that the function may hold, in bytes. */
   bytes = 0;
   private readonly bursts = new Bursts();
+  /** The calls of agents whose outputs were delivered, by id. */
+  private readonly completed = new Map<
+    string,
+    { readonly promise: Promise<unknown>; readonly value: unknown }
+  >();
+  /** The signals of the calls that have failed, by their errors. */
+  private readonly signals = new Map<unknown, AbortSignal>();
   private burst = 0;
   private clock: number;
   private draws = 0;
@@ -90,7 +103,33 @@ export class TaskFunction {
     }
     if ('error' in returned) return returned;
     // A rejection that the function has neither awaited nor caught fails it, although it has returned.
-    return this.bursts.unhandled() ?? this.unreadFailures.findError(returned.value) ?? returned;
+    const isAborted = (error: unknown): boolean => this.signals.get(error)?.aborted === true;
+    return this.bursts.unhandled(isAborted) ?? this.unreadFailures.findError(returned.value) ?? returned;
+  }
+
+  get waitsForPivot(): boolean {
+    return [...this.open.values()].some(({ isPivot }) => isPivot);
+  }
+
+  /** Returns the open calls whose signals have aborted. */
+  listAborted(): string[] {
+    return [...this.open.values()].filter(({ signal }) => signal?.aborted).map(({ id }) => id);
+  }
+
+  /**
+   * Returns the completed calls of agents that have lost a race and won none, and whose outputs no code has received.
+   * `undelivered`: the calls that have completed, although their promises may be pending.
+   */
+  listLosers(undelivered: readonly string[] = []): string[] {
+    const { bursts } = this;
+    const settled = [...this.completed].filter(
+      ([, { promise, value }]) => bursts.hasOnlyLost(promise) && !bursts.hasRelayed(value),
+    );
+    const pending = undelivered.filter((id) => {
+      const call = this.open.get(id);
+      return call?.isAgent && (call.hasLost() || bursts.hasOnlyLost(call.promise));
+    });
+    return [...settled.map(([id]) => id), ...pending];
   }
 
   /** Returns the names of messages for which only losers of a race wait. */
@@ -117,10 +156,13 @@ export class TaskFunction {
   deliver(record: CallRecord, result: Settled, at: number): Promise<void> {
     const call = this.open.get(record.id);
     this.open.delete(record.id);
+    if (call?.signal && 'error' in result) this.signals.set(result.error, call.signal);
     this.matcher.received(record);
     this.clock = at;
     this.burst += 1;
     const watched = this.unreadFailures.watch(record, result, call?.hasLost);
+    if (call?.isAgent && 'value' in watched)
+      this.completed.set(call.id, { promise: call.promise, ...watched });
     return this.runBurst(() => call?.settle(watched));
   }
 
@@ -130,8 +172,16 @@ export class TaskFunction {
   }
 
   private readonly context = {
-    call: (...call: Parameters<CallMatcher['call']>) =>
-      this.pending(() => this.matcher.call(...call), { isAgent: true }),
+    call: (who: CallArguments[0], input: unknown, all?: CallArguments[2] & StopOptions) => {
+      const { signal, ...options } = all ?? {};
+      const isPivot = ('kind' in options && options.kind === 'pivot') || undefined;
+      const match = (): MatchedCall => {
+        const call = this.matcher.call(who, input, options);
+        if (signal !== undefined) this.checkSignal('name' in who ? who.name : 'vote', signal, isPivot);
+        return call;
+      };
+      return this.pending(match, { isAgent: true, ...omitUndefined({ signal, isPivot }) });
+    },
     map: (...call: Parameters<CallMatcher['map']>) =>
       this.pending(() => this.matcher.map(...call), { isAgent: true }),
     sleep: (duration: Duration) => this.pending(() => this.sleep(duration)).then(() => undefined),
@@ -154,30 +204,41 @@ export class TaskFunction {
   /** Opens a call, and returns the promise that {@link deliver} settles. */
   private pending(
     match: () => MatchedCall,
-    awaited?: Pick<OpenCall, 'isAgent' | 'message' | 'schema'>,
+    awaited?: Pick<OpenCall, 'isAgent' | 'isPivot' | 'signal' | 'message' | 'schema'>,
   ): Promise<unknown> {
-    const promise: Promise<unknown> = new Promise((resolve, reject) => {
-      // An earlier misuse has ended the function, so it opens no more calls.
-      if (this.misuse !== undefined) return;
-      try {
-        // Code that runs outside a burst was woken by something else, such as a timer or I/O.
-        if (!this.bursts.isActive) throw this.foreignAwait();
-        const { id } = match();
-        const settle = (result: Settled): void =>
-          'error' in result ? reject(result.error) : resolve(result.value);
-        this.open.set(id, {
-          id,
-          burst: this.burst,
-          ...awaited,
-          settle,
-          hasLost: () => this.bursts.hasLost(promise),
-        });
-      } catch (error) {
-        // The promise stays pending, because the function could catch a rejection and continue.
-        this.misuse = { error };
-      }
+    let settle: OpenCall['settle'] = () => undefined;
+    const promise = new Promise((resolve, reject) => {
+      settle = (result) => ('error' in result ? reject(result.error) : resolve(result.value));
     });
+    // An earlier misuse has ended the function, so it opens no more calls.
+    if (this.misuse !== undefined) return promise;
+    try {
+      // Code that runs outside a burst was woken by something else, such as a timer or I/O.
+      if (!this.bursts.isActive) throw this.foreignAwait();
+      const { id } = match();
+      const hasLost = (): boolean => this.bursts.hasLost(promise);
+      this.open.set(id, { id, burst: this.burst, ...awaited, promise, settle, hasLost });
+    } catch (error) {
+      // The promise stays pending, because the function could catch a rejection and continue.
+      this.misuse = { error };
+    }
     return promise;
+  }
+
+  /** Throws CallInvalid. */
+  private checkSignal(name: string, signal: unknown, isPivot: true | undefined): void {
+    if (!(signal instanceof AbortSignal))
+      throw invalidCall(name, '`signal`', 'the `signal` of an AbortController', signal);
+    if (isPivot)
+      throw new CadreError(
+        'CallInvalid',
+        `The call of ${name} is a pivot, which cannot be stopped: remove its \`signal\``,
+      );
+    if (this.bursts.hasTimerSignal)
+      throw new CadreError(
+        'CallInvalid',
+        `The \`signal\` of the call of ${name} cannot come from \`AbortSignal.timeout\`, whose timer does not wake a task: abort a controller after \`sleep\`, or set \`policy.scheduleToClose\``,
+      );
   }
 
   private sleep(duration: Duration): MatchedCall {

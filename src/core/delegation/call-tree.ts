@@ -80,9 +80,15 @@ export function hasEnded(state: TaskState, id: string): boolean {
   return now.kind === 'completed' || (now.kind === 'failed' && now.failure.short === undefined);
 }
 
-/** Returns true for a call that had no result when the function that made it returned. */
+/** Returns true if a person or a signal has stopped the call. See `stopped-calls.ts`. */
+export function isStopped(state: TaskState, id: string): boolean {
+  return callStep(state, id)?.call?.stoppedBy !== undefined;
+}
+
+/** Returns true for a call that did not finish in time: before its stop, its caller's return, or the end of its race. */
 export function wasUnfinished(state: TaskState, id: string): boolean {
-  const by = callStep(state, id)?.call?.by;
+  const { by, stoppedBy } = callStep(state, id)?.call ?? {};
+  if (stoppedBy !== undefined) return true;
   return by !== undefined && callerState(state, by)?.unfinished?.includes(id) === true;
 }
 

@@ -46,7 +46,7 @@ export function rewindCalls(state: TaskState, { undone, keeps }: Rewind): TaskSt
       const index = delivered.findIndex(({ step }) => matches(step));
       return index < 0 ? delivered.length : index;
     };
-    const valid = firstOf((id) => isCompleted(id) && undone.has(id));
+    const valid = firstOf((id) => isCompleted(id) && undone.has(id) && !wasUnfinished(state, id));
     // An agent does not depend on the order of its results, and may decide differently.
     const repeats = caller.run !== undefined && keeps !== 'nothing';
     // A failure that the function threw again, such as after a `finally`, was not caught.

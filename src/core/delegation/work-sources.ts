@@ -5,7 +5,7 @@ import { PERSON } from '../naming/names';
 import type { StackEntry } from '../saga/compensation-stack';
 import type { Step } from '../task/plan';
 import { isReplaced, listReplacedAgents } from '../task/replacement';
-import { callStep, callersOf, subtreeOf, wasUnfinished } from './call-tree';
+import { callStep, callersOf, isStopped, subtreeOf, wasUnfinished } from './call-tree';
 import { findUndoState } from './step-effect';
 import type { WorkSource } from './types';
 
@@ -19,7 +19,8 @@ export function listWorkOfCall(state: TaskState, call: Step, isGivenUp = false):
   const tree = [call, ...subtreeOf(state, call.id)];
   const isClean = ({ id }: Step): boolean =>
     stepState(state, id).kind !== 'failed' && assignmentOf(state, id) === undefined;
-  if (!isGivenUp && kind === 'completed' && tree.every(isClean)) return undefined;
+  if (!isGivenUp && kind === 'completed' && !isStopped(state, call.id) && tree.every(isClean))
+    return undefined;
   const givenUp = new Set(tree.filter((step) => isAbandoned(state, step)).map(({ id }) => id));
   return tree.flatMap((step) => {
     const isDropped = isGivenUp || [step, ...callersOf(state, step.id)].some(({ id }) => givenUp.has(id));

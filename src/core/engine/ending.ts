@@ -16,6 +16,7 @@ import {
 import { CANCELLED, finalFailure } from './step-failure';
 import { callStep, callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
 import { uncaughtCall } from '../delegation/call-errors';
+import { findStopFailure } from '../delegation/stopped-calls';
 import type { StackEntry } from '../saga/compensation-stack';
 
 /** A step whose failure fails its task. */
@@ -121,7 +122,8 @@ export function discardReason(state: TaskState, entry: StackEntry): FailureInfo 
   const ids = [entry.step, ...callersOf(state, entry.step).map((caller) => caller.id)];
   for (const id of ids) {
     const now = stepState(state, id);
-    if (now.kind === 'failed') return now.failure;
+    const failure = now.kind === 'failed' ? now.failure : findStopFailure(state, id);
+    if (failure !== undefined) return failure;
   }
   const { agent: current = entry.agent } = assignmentOf(state, entry.step) ?? {};
   const takenOver =

@@ -15,7 +15,7 @@ import { type TaskState, stepState } from '../event-log/state';
 import { type Ending, type Stop, endingOf, stopOf, type Driver, stepsOf } from './ending';
 import { findBlockedCalls } from './queued-calls';
 import { type StepAction, stepAction } from './step-action';
-import { isClosed, isDiscarded } from '../delegation/call-tree';
+import { isClosed, isDiscarded, isStopped } from '../delegation/call-tree';
 import { isReplaced } from '../task/replacement';
 import { waitsForEarlierCall } from '../delegation/remembered-calls';
 import { type EarlyUndo, waitsForUndo } from '../saga/early-undo';
@@ -24,7 +24,7 @@ export type Action =
   | StepAction
   /** Cancel the running steps. */
   | { readonly kind: 'cancel'; readonly stop: Stop }
-  /** Cancel these running calls, because no caller waits for them. */
+  /** Cancel these running calls, because they were stopped or no caller waits for them. */
   | { readonly kind: 'abandon'; readonly steps: readonly string[] }
   /** Undo failed work, after which the task continues. */
   | { readonly kind: 'undoEarly'; readonly work: EarlyUndo; readonly entries: readonly StackEntry[] }
@@ -99,7 +99,8 @@ function forwardActions(state: TaskState, driver: Driver, undos: readonly EarlyU
 }
 
 function findAbandonAction(state: TaskState, { running }: Driver): Action[] {
-  const steps = state.calls === undefined ? [] : [...running].filter((id) => isClosed(state, id));
+  if (state.calls === undefined) return [];
+  const steps = [...running].filter((id) => isClosed(state, id) || isStopped(state, id));
   return steps.length === 0 ? [] : [{ kind: 'abandon', steps }];
 }
 

@@ -15,6 +15,7 @@ import { withFailure, withLeaderFailure } from './fold/failures';
 import { QUESTION_CHANGES } from './fold/questions';
 import { SAVE_CHANGES } from './fold/saves';
 import { STEP_CHANGES } from './fold/steps';
+import { STOP_CHANGES, failIfStopped } from './fold/stops';
 import { VOTE_CHANGES } from './fold/votes';
 import {
   INITIAL_TASK_STATE,
@@ -45,10 +46,14 @@ function evolveBy(put: Put, state: TaskState, event: TaskEvent): TaskState {
   const changed = change(withRecorded(state, event, put), event, put);
   const next =
     'step' in event && typeof event.step === 'string' && changed !== state
-      ? withoutEnded(settleCalls(changed, event.step, put))
+      ? withoutEnded(settle(changed, event.step, put))
       : changed;
   const report = usageReport(state, event);
   return report === undefined ? next : { ...next, usage: put(next.usage, report.key, report.usage) };
+}
+
+function settle(state: TaskState, step: string, put: Put): TaskState {
+  return settleCalls(failIfStopped(state, step, put), step, put);
 }
 
 const unchanged = (state: TaskState): TaskState => state;
@@ -56,6 +61,7 @@ const unchanged = (state: TaskState): TaskState => state;
 const CHANGES: Changes<TaskEventType> = {
   ...STEP_CHANGES,
   ...CALL_CHANGES,
+  ...STOP_CHANGES,
   ...VOTE_CHANGES,
   ...QUESTION_CHANGES,
   ...COMPENSATION_CHANGES,
@@ -169,7 +175,7 @@ export function restoreStep(state: TaskState, step: string, before: TaskState): 
   const assignment = assignmentOf(before, step);
   const assignments = assignment && copied(restored.assignments, step, assignment);
   const withKeys = { ...restored, ...omitUndefined({ assignments }) };
-  return settleCalls(withStep(withKeys, step, stepState(before, step), copied), step, copied);
+  return settle(withStep(withKeys, step, stepState(before, step), copied), step, copied);
 }
 
 /** Returns the state without a step that was just added. */

@@ -68,7 +68,7 @@ import { makeRoot, startEvents } from './start-events';
 import { TaskFold } from './fold';
 import { type LocalDecision, resultEvents } from '../election/local-decisions';
 import { rememberedEvent } from '../crdt/saving/memory';
-import { type TaskState, planStep } from './state';
+import { type TaskState, planStep, stepState } from './state';
 import {
   ASKED_MEMO,
   type AttemptWithQuestion,
@@ -85,7 +85,8 @@ import { readBallotStep } from '../task/vote';
 import { omitUndefined } from '../values/omit-undefined';
 import { messageEvent } from '../delegation/waits';
 import { lostPassEvents, passEvents } from '../delegation/pass';
-import { isClosed, callsOf } from '../delegation/call-tree';
+import { isClosed, isStopped, callsOf } from '../delegation/call-tree';
+import { STOP_UPDATE, stopEvents } from '../delegation/stop-requests';
 import { withSource } from '../source/error-source';
 import { hasProgressed } from '../attempt/handed-back';
 import { completedEvent } from '../saga/take-back';
@@ -414,7 +415,7 @@ export class TaskProjection {
     if (asked !== undefined) {
       const attempt = { agent, number: cause, asked, ...usageField(failure) };
       // The time limit of the question is in the workflow's memo. The question of a closed call never gets there.
-      if (!isClosed(this.current, step)) this.asked.set(step, attempt);
+      if (!this.isGivenUp(step)) this.asked.set(step, attempt);
       else yield { event: questionAskedEvent(step, attempt, undefined), actor: agent, cause };
     } else if (isHandedBack(failure)) {
       // The step continues in another attempt, for example because its worker has stopped.
@@ -445,11 +446,27 @@ export class TaskProjection {
       for (const event of resolving ? resolvedEvents(this.current, resolving) : []) yield { event, ...by };
     } else if (name === DISMISS_UPDATE) {
       for (const event of dismissalEvents(this.current, this.now)) yield { event, ...by };
+    } else if (name === STOP_UPDATE) {
+      for (const event of stopEvents(this.current, input[0])) yield { event, ...by };
+      yield* this.readUnshownQuestions();
     } else if (name === ANSWER_UPDATE) {
       const answering = humanAnswerOf(input[0]);
       for (const event of answering === undefined ? [] : answerEvents(this.current, answering, this.now)) {
         yield { event, ...by };
       }
+    }
+  }
+
+  private isGivenUp(step: string): boolean {
+    return isClosed(this.current, step) || isStopped(this.current, step);
+  }
+
+  /** Reads the questions that never reach the memo, because a stop has arrived in the same workflow task. */
+  private *readUnshownQuestions(): Generator<Reading> {
+    const running = new Set([...this.open.values()].map(({ envelope }) => envelope.step));
+    for (const [step, ended] of this.asked) {
+      if (stepState(this.current, step).kind === 'scheduled' && !running.has(step) && this.isGivenUp(step))
+        yield { event: questionAskedEvent(step, ended, undefined), actor: ended.agent, cause: ended.number };
     }
   }
 
@@ -611,6 +628,7 @@ export class TaskProjection {
       case 'planFailed':
       case 'stepFailed':
       case 'stepCancelled':
+      case 'stepStopped':
       case 'ballotCast':
       case 'ballotSpoiled':
       case 'voteTimedOut':

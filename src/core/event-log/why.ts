@@ -169,7 +169,11 @@ class Causes {
       case 'messageRejected':
         return [this.messages.get(event.id), this.calls.get(event.step)?.event];
       case 'stepCancelled':
-        return [this.endOfCaller(event.step, number) ?? this.breaks.findLast((one) => one.number < number)];
+        return [
+          this.last(event.step, ['stepStopped'], number) ??
+            this.endOfCaller(event.step, number) ??
+            this.breaks.findLast((one) => one.number < number),
+        ];
       case 'compensationScheduled':
         return [this.last(event.step, OUTCOMES, this.findTakeover(event)?.number ?? number)];
       case 'compensationLate':
@@ -227,6 +231,7 @@ class Causes {
       case 'saveResolved':
       case 'savesUndone':
       case 'cancelRequested':
+      case 'stepStopped':
       case 'timeLimitReached':
       case 'continuedAsNew':
       case 'taskFailed':
@@ -394,7 +399,7 @@ const BEFORE_FAILURE: readonly TaskEventType[] = [
 ];
 const BALLOTS: readonly TaskEventType[] = ['ballotCast', 'ballotSpoiled'];
 const MESSAGES: readonly TaskEventType[] = ['messageArrived', 'messageIgnored'];
-const RESULTS: readonly TaskEventType[] = ['stepCompleted', 'stepFailed', 'stepCancelled'];
+const RESULTS: readonly TaskEventType[] = ['stepCompleted', 'stepFailed', 'stepCancelled', 'stepStopped'];
 const OUTCOMES: readonly TaskEventType[] = [...RESULTS, 'stepScheduled'];
 /** Event types that cancel steps running at the same time. */
 const BREAKS: readonly TaskEventType[] = ['cancelRequested', 'timeLimitReached', 'stepFailed'];

@@ -2,12 +2,24 @@
  * Finds the failed work that a task undoes early, which means before it continues past that work. An undo at the end of
  * the task would erase what a second try has done.
  *
- * 1. Failed work is a finally failed step with its calls, or the replaced agents of a step with theirs.
+ * 1. Failed work is a finally failed step with its calls, or the replaced agents of a step with theirs. A stopped call
+ *    counts too, and so does one without which a called task has returned.
  * 2. Work that may still count is left alone: a parked step, a budget stop, and keys that a replacement shares.
  * 3. A failure that no caller has caught is left to the undo of the whole task.
  */
 import { uncaughtCall } from '../delegation/call-errors';
-import { callersOf, callsOf, hasEnded, isClosed, subtreeOf, wasUnfinished } from '../delegation/call-tree';
+import {
+  callerState,
+  callersOf,
+  callsOf,
+  hasEnded,
+  isClosed,
+  isHandoff,
+  isStopped,
+  subtreeOf,
+  wasUnfinished,
+} from '../delegation/call-tree';
+import { wasStoppedByPerson } from '../delegation/stopped-calls';
 import { finalFailure } from '../engine/step-failure';
 import { type TaskState, actorOf, assignmentOf, isUndoable, stepState } from '../event-log/state';
 import { isToolAgentName } from '../naming/tool-agent';
@@ -39,11 +51,15 @@ export function listFailedWork(
 ): FailedWork[] {
   if (state.stack === undefined) return [];
   const hasFailures = givenUp.size > 0 || Object.values(state.steps).some(({ kind }) => kind === 'failed');
-  if (!hasFailures && state.assignments === undefined) return [];
+  const hasUnwanted = (): boolean => state.plan?.steps.some((step) => isUnwanted(state, step)) === true;
+  if (!hasFailures && state.assignments === undefined && !hasUnwanted()) return [];
   const unsettled = listUnsettled(state);
   const visit = (step: Step): FailedWork[] => {
     const isWhole =
-      givenUp.has(step.id) || isCaught(state, step, reassigns) || isLeftAfterFailure(state, step);
+      givenUp.has(step.id) ||
+      isUnwanted(state, step) ||
+      isCaught(state, step, reassigns) ||
+      isLeftAfterFailure(state, step);
     const entries = selectFailedEntries(state, { step, isWhole }, unsettled);
     const own = entries.length === 0 ? [] : [{ step, isWhole, entries }];
     if (isWhole) return own;
@@ -77,7 +93,7 @@ export function selectFailedEntries(
 /** Returns true if an early undo has taken back work on which the step would continue. */
 export function isUndoneHalfway(state: TaskState, step: Step): boolean {
   if (step.call?.spare || stepState(state, step.id).kind === 'failed') return false;
-  if (isLeftAfterFailure(state, step)) return false;
+  if (isUnwanted(state, step) || isLeftAfterFailure(state, step)) return false;
   if (findCompensation(state, { step: step.id, agent: actorOf(state, step) })?.early) return true;
   return callsOf(state, step.id).some((call) => isUndoneHalfway(state, call));
 }
@@ -94,9 +110,23 @@ function isCaught(state: TaskState, step: Step, reassigns: boolean): boolean {
   const callers = callersOf(state, id);
   // A function has effects only through calls, so it can first show whether it catches the failure.
   if (callers[0]?.run !== undefined) return false;
-  if (call.place !== undefined) return call.returnsFailure ?? isToolAgentName(step.agent ?? '');
+  if (call.place !== undefined) return getsFailure(state, step);
   // The code of an agent may write in its `catch`. A pivot is parked instead if it throws, and a retry repeats the call.
   return !callers.some(({ kind }) => kind === 'pivot');
+}
+
+/** Returns true if the model that has made the call gets its failure as a result. */
+function getsFailure(state: TaskState, step: Step): boolean {
+  if (step.call?.returnsFailure || isToolAgentName(step.agent ?? '')) return true;
+  return !isHandoff(step) && wasStoppedByPerson(state, step);
+}
+
+/** Returns true if the call was stopped, or if its function has returned without it. */
+function isUnwanted(state: TaskState, { id, call }: Step): boolean {
+  if (call === undefined || call.spare) return false;
+  return (
+    isStopped(state, id) || (callerState(state, call.by)?.undoesEarly === true && wasUnfinished(state, id))
+  );
 }
 
 /** Returns true if the caller has caught a failure and returned without this call, as after a rejected `Promise.all`. */

@@ -10,7 +10,7 @@
  * applies the decisions to a model's tools.
  */
 import { callError, uncaughtCall } from '../delegation/call-errors';
-import { callsOf, isHandoff } from '../delegation/call-tree';
+import { callsOf, isHandoff, isStopped } from '../delegation/call-tree';
 import { type TaskState, actorOf, planStep, policyOf, stepState } from '../event-log/state';
 import { PERSON } from '../naming/names';
 import { valueAt } from '../values/json';
@@ -30,6 +30,8 @@ export function findUntrustedAuthor(
   step: Step,
   hasFailed: boolean,
 ): UntrustedAuthor | undefined {
+  // The failure of a stopped call is a fixed text.
+  if (hasFailed && isStopped(state, step.id)) return undefined;
   if (step.wait) return hasFailed || step.wait.message === undefined ? undefined : UNNAMED;
   if (step.map) return UNNAMED;
   // A function gets text only from its caller and from its calls.

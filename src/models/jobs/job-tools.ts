@@ -179,7 +179,7 @@ function accessOf(context: ToolContext): JobAccess {
 function outsideThread(owner: string, name: string): Error {
   return new CadreError(
     'CallInvalid',
-    `The agent "${owner}" cannot start "${name}" with \`background\` outside a thread. Use \`call\`, or list it in \`agents\` without \`background\``,
+    `The agent "${owner}" cannot start "${name}" with \`background\` outside a thread. Use \`call\`, or list it in \`agents\` without \`background\`. For a lead that keeps working while its delegates run, see examples/patterns/working-lead.ts`,
   );
 }
 

@@ -67,6 +67,7 @@ import { takeBack, waitForTerminated } from '../saga/take-back';
 import { wakeThread } from './wake-thread';
 import { patched } from '../patches';
 import { EarlyUndos } from '../saga/early-undos';
+import { handleStops } from './handle-stops';
 import { serveBoard } from './serve-board';
 
 /** The fields of a task's input from which its plan is made. */
@@ -158,6 +159,7 @@ export class TaskRun {
     setHandler(messageSignal, (message) => this.receive(message), {
       description: 'Gives the task a message for `receive`',
     });
+    handleStops(this.task, () => this.scheduler?.notify());
     serveBoard(this.task);
     const resume = readResume(start);
     this.queue.listen(resume?.origin.kind === 'continuedAsNew');

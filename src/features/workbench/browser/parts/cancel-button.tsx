@@ -1,33 +1,39 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { displayStep } from '../../../../core/naming/display-names';
 import { call } from '../data/call';
 import { Action } from './action';
 import { Dialog } from './dialog';
 
 interface CancelButtonProps {
   readonly id: string;
+  /** Present if only this call is stopped. */
+  readonly step?: string;
   /** The consequences of cancelling. */
   readonly effect: string;
 }
 
-/** Cancels a task or batch after a confirmation. */
-export function CancelButton({ id, effect }: CancelButtonProps): JSX.Element {
+/** Cancels a task, a batch or one call after a confirmation. */
+export function CancelButton({ id, step, effect }: CancelButtonProps): JSX.Element {
   const [asks, setAsks] = useState(false);
   const cancel = async (): Promise<void> => {
-    await call('cancel', { id });
+    await call('cancel', step === undefined ? { id } : { id, step });
     setAsks(false);
   };
   return (
     <>
       <button type="button" class="danger" onClick={() => setAsks(true)}>
-        Cancel…
+        {step === undefined ? 'Cancel…' : 'Stop this call…'}
       </button>
       {asks && (
-        <Dialog title={`Cancel ${id}?`} onClose={() => setAsks(false)}>
+        <Dialog
+          title={step === undefined ? `Cancel ${id}?` : `Stop ${displayStep(step)}?`}
+          onClose={() => setAsks(false)}
+        >
           <p>{effect}</p>
           <div class="actions">
             <Action kind="danger" run={cancel}>
-              Cancel it
+              {step === undefined ? 'Cancel it' : 'Stop it'}
             </Action>
           </div>
         </Dialog>

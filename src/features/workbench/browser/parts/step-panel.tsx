@@ -19,6 +19,9 @@ import { inputOfCall } from '../../../../core/delegation/call-results';
 import { callersOf, callsOf } from '../../../../core/delegation/call-tree';
 import { StepLinks } from './step-links';
 import { stepRefusal, taskRefusal } from '../../../../core/task/steering-listeners';
+import { findStopRefusal } from '../../../../core/delegation/stop-requests';
+import { isRowRoot } from '../../../../core/task/rows';
+import { CancelButton } from './cancel-button';
 import { SayForm } from './say-form';
 import { useEffect, useRef } from 'preact/hooks';
 import { lastCharacters } from '../../../../core/text/one-line';
@@ -29,6 +32,9 @@ import { displayAgent, displayStep } from '../../../../core/naming/display-names
 import type { ErrorPlaces } from '../../../../format/error-places';
 import { StepFailure } from './run-failure';
 
+const STOP_EFFECT =
+  'The call and its own calls are stopped and undone. Its caller gets a failure, and the other steps continue. If code does not catch that failure, the task fails.';
+
 interface StepPanelProps {
   readonly model: TaskModel;
   readonly state: TaskState;
@@ -38,6 +44,12 @@ interface StepPanelProps {
   /** True while the page follows the task. Text and attempts of earlier moments are not known. */
   readonly live: boolean;
   readonly onTry: (call: number) => void;
+}
+
+/** A row that runs inside its batch has no workflow that could take the request. */
+function mayStop(state: TaskState, step: string): boolean {
+  const isInBatch = isRowRoot(state.root) && state.row === undefined;
+  return !isInBatch && findStopRefusal(state, step) === undefined;
 }
 
 export function StepPanel({ model, state, step, trace, places, live, onTry }: StepPanelProps): JSX.Element {
@@ -85,6 +97,11 @@ export function StepPanel({ model, state, step, trace, places, live, onTry }: St
       ))}
       {live && (taskRefusal(state) ?? stepRefusal(state, step)) === undefined && (
         <SayForm key={step} id={model.id} step={step} />
+      )}
+      {live && mayStop(state, step) && (
+        <div key={`stop ${step}`} class="actions">
+          <CancelButton id={model.id} step={step} effect={STOP_EFFECT} />
+        </div>
       )}
       <StepFailure
         model={model}
