@@ -37,7 +37,7 @@ export {
 export { type PlannedStep, type StepOptions, type VoteOptions, step } from './activities/tasks/step';
 export type { OutputReference, ReferenceTo, WithReferences } from './activities/tasks/output';
 export type { ReceiveOptions, RunContext } from './activities/run/run-context';
-export type { AgentCallOptions, CallAgent, VoteCallOptions } from './activities/delegation/call';
+export type { AgentCallOptions, CallAgent, StopOptions, VoteCallOptions } from './activities/delegation/call';
 export type { Outcome } from './core/errors/outcome';
 export type { Amount, ModelUsage } from './core/budget/usage';
 export type { AgentContext } from './activities/agent-context';

@@ -151,6 +151,7 @@ export type { Exported } from './event-log/history-export';
 export { type HistoryFile, fileSource } from './event-log/history-file';
 export type { ReadProblem } from './event-log/read-problems';
 export type { ExportHeader } from '../core/event-log/export-format';
+export type { CancelOptions } from './task/cancel-options';
 export type { SaidMessage, SayOptions } from './task/say';
 export {
   Thread,

@@ -2,6 +2,7 @@
 import { REFUSAL_WORDS, formatWaits, waitsFor, whyWaiting } from '../core/breaker/refusal';
 import { countOf } from '../core/text/count-of';
 import { someOf, formatWait } from '../core/delegation/call-format';
+import { STOP_MESSAGES } from '../core/delegation/stopped-calls';
 import { assertNever } from '../core/values/json';
 import type { Suspension } from '../core/task/activity-payloads';
 import type { Resolution, StackEntry } from '../core/saga/compensation-stack';
@@ -72,6 +73,8 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
       return `The step needs a person's decision: ${event.failure.message}`;
     case 'stepResolved':
       return `A person chose ${RESOLVED[event.how]}${detail(event.note)}`;
+    case 'stepStopped':
+      return STOP_MESSAGES[event.by];
     case 'stepCancelled':
       return 'The step was cancelled';
     case 'stepRefused':
@@ -223,13 +226,14 @@ function capitalize(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
-function suspensionStatement({ calls, delivered, unfinished }: Suspension): string {
+function suspensionStatement({ calls, delivered, unfinished, losers, undoesEarly }: Suspension): string {
   const called = callsOf(calls);
   const parts = [
     delivered.length > 0 ? `got the result of ${someOf(delivered.map(({ step }) => displayStep(step)))}` : '',
     called.length > 0 ? `called ${someOf(called)}` : '',
     someOf(calls.flatMap(({ wait }) => (wait === undefined ? [] : [formatWait(wait)]))),
     unfinished === undefined ? '' : `stopped waiting for ${someOf(unfinished.map(displayStep))}`,
+    losers && undoesEarly ? `left the result of ${someOf(losers.map(displayStep))} unused` : '',
   ];
   return `The step ${parts.filter((part) => part !== '').join(' and ') || 'waits for its calls'}`;
 }

@@ -118,6 +118,8 @@ export class EventFormatter {
         return `${UNDECIDED[event.why]}: the leader decides`;
       case 'voteDecided':
         return `${choiceText(event.outcome.choice)}, ${event.outcome.by === 'quorum' ? 'by quorum' : `by the leader: ${event.outcome.reason ?? ''}`} (term ${event.outcome.term})`;
+      case 'stepStopped':
+        return this.paint('yellow', `stopped by ${event.by === 'person' ? 'a person' : 'its signal'}`);
       case 'stepCancelled':
       case 'taskCancelled':
         return 'cancelled';

@@ -84,6 +84,12 @@ export function handOn(handoffs: number, ending: Ending): Script {
 
 /** The first rounds of `run`, in which work is tried a second time. The keys are seeds, modulo 40. */
 export const SECOND_TRIES: Readonly<Record<number, readonly (readonly Call[])[]>> = {
+  2: [['near', 'far'].map((id) => ({ ...again, id, races: true, losers: 'ignored' }))],
+  3: [[stuck, again].map((one) => ({ ...one, races: true, losers: 'aborted' })), [{ ...again, id: 'after' }]],
+  4: [
+    [call('halt', { payer: play('answers', { ...book, verdict: 'yes' }, { ...mail, verdict: 'stop' }) })],
+    [again],
+  ],
   9: [[call('beneath', { manager: play('fails', book, booking), acting: play('answers', booking) })]],
   10: [
     [

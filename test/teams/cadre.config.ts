@@ -344,11 +344,22 @@ function race(calls: readonly Call[], { call }: RunContext, finishers: Given[]):
   return Promise.any(running).catch(() => []);
 }
 
+/** Like {@link race}, but only the winner's result reaches any code. Its receipt tells which call has won. */
+async function raceForOne(calls: readonly Call[], { call }: RunContext): Promise<Given[]> {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const running = calls.map(({ id, agent }) => call(findAgent(agent), { id }, { id: `race-${id}`, signal }));
+  const value = await Promise.any(running).catch(() => null);
+  if (calls[0]?.losers === 'aborted') controller.abort();
+  const winners = calls.filter(({ id }) => JSON.stringify(value).includes(`@race-${id})`));
+  return winners.map(({ id, agent }) => ({ move: id, called: agent, value }));
+}
+
 async function playScript({ rounds, ending }: Script, context: RunContext): Promise<Given[]> {
   const finishers: Given[] = [];
   for (const [round, moves] of rounds.entries()) {
     const given = moves.every(isRacer)
-      ? await race(moves, context, finishers)
+      ? await (moves[0]?.losers ? raceForOne(moves, context) : race(moves, context, finishers))
       : await Promise.all(moves.map((move) => makeMove(move, context)));
     await context.call(witness, { round, given });
   }

@@ -61,6 +61,8 @@ function drawSecondTry(seed: number, draw: Draw): Move[][] {
 /** Models that return text, and do not hand off. */
 const RACERS = ['expert', 'clerk', 'manager'];
 
+const LOSERS = [undefined, 'ignored', 'aborted'] as const;
+
 const RULED = ['booker', 'guide', 'payer', 'buyer', 'planner', 'planner', 'auditor', 'sales'];
 
 const CALLED_BY_RUN = [
@@ -133,7 +135,12 @@ class Draw {
   private race(): Call[] {
     // Notes alone would not show whether a loser has completed.
     this.takesNotes = false;
-    return this.repeat(2, 3, () => ({ ...this.call(this.random.oneOf(RACERS)), races: true }));
+    const losers = LOSERS[this.ids % LOSERS.length];
+    return this.repeat(2, 3, () => ({
+      ...this.call(this.random.oneOf(RACERS)),
+      races: true,
+      ...(losers && { losers }),
+    }));
   }
 
   private callWith(agent: string, script: Script): Call {

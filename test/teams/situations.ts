@@ -114,6 +114,10 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
         ledger.bookings.some(({ owner, key }) => owner === receipt && ledger.cancelled.has(key)),
     ),
   ),
+  'race whose losers are ignored': ifCompleted(anyActor(({ call }) => call.losers === 'ignored')),
+  'race whose losers are aborted': ifCompleted(anyActor(({ call }) => call.losers === 'aborted')),
+  'call that a person has stopped': ({ ledger }) =>
+    ledger.listGiven('run').some(({ failure }) => failure?.includes('A person stopped this call')),
   'failed delegate whose replacement needs an approval': anyActor(
     ({ agent, ended }) => agent === 'junior' && ended === 'failed',
   ),

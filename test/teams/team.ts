@@ -55,8 +55,8 @@ export interface Write {
   readonly fault?: 'rejected' | 'rejected once' | 'reply lost once';
   /** The id of a failed move whose goal this one reaches in another way. */
   readonly replaces?: string;
-  /** The person's answer, if the call asks. Default: random. */
-  readonly verdict?: 'yes' | 'no' | 'never';
+  /** The person's answer, if the call asks. `stop` cancels the step that asks. Default: random. */
+  readonly verdict?: 'yes' | 'no' | 'never' | 'stop';
 }
 
 export interface Call {
@@ -69,6 +69,8 @@ export interface Call {
   readonly isCaught?: true;
   /** Only for all calls of a round of `run`, which then continues after the first success. */
   readonly races?: true;
+  /** Only for all calls of a race. `run` never reads the results of the losers, and may abort them. Default: it reads them. */
+  readonly losers?: 'ignored' | 'aborted';
   readonly verdict?: Write['verdict'];
   readonly replaces?: Write['replaces'];
 }

@@ -65,11 +65,13 @@ export function shareMemory({ parent, call }: Played, other: Played): boolean {
   return findMember(parent.agent).remembers?.includes(call.agent) === true;
 }
 
-/** The loser of a race runs next to all later calls of `run`. */
+/** The loser of a race runs next to all later calls of `run`, unless it is aborted. */
 function isOneLoser(ledger: Ledger, rivals: Rivals): boolean {
   const [[one], [other]] = splitPaths(rivals);
   if (one?.step === other?.step) return false;
-  return [one, other].some((actor) => actor?.call.races && !ledger.awaited.has(actor.move));
+  return [one, other].some(
+    (actor) => actor?.call.races && actor.call.losers !== 'aborted' && !ledger.awaited.has(actor.move),
+  );
 }
 
 /** A failed undo also delays the undos that come after it. */

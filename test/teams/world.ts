@@ -107,7 +107,7 @@ export class World {
   private recordLosers(finishers: readonly Given[]): void {
     const { ledger } = this;
     const losers = [...ledger.actors.values()].filter(
-      ({ call }) => call.races && !ledger.awaited.has(call.id),
+      ({ call }) => call.races && !call.losers && !ledger.awaited.has(call.id),
     );
     for (const loser of new Map(losers.map((one) => [one.step, one])).values()) {
       const { move, call, receipt, ended } = loser;
@@ -325,6 +325,7 @@ export class World {
     const call = this.findAskedCall(step, input);
     const verdict = call && 'verdict' in call.move ? call.move.verdict : undefined;
     if (verdict === 'never') return;
+    if (verdict === 'stop') return this.client.task(task).cancel({ step });
     const answer = verdict ?? (choices[draw % choices.length] as string);
     const { answers, mails, writes } = this.ledger;
     const afterWrites = writes.filter(({ hasFailed }) => !hasFailed).length;

@@ -188,11 +188,11 @@ describe.each([false, true])('with full: %s', (full) => {
     expect(log).toEqual(['room', 'undo slow']);
   });
 
-  test('a completed loser of a race keeps its effect', async () => {
+  test('a completed loser of a race is undone', async () => {
     await run(({ call, sleep }) =>
       Promise.race([call(book, 'room'), call(book, 'tent')]).then(() => sleep('1 day')),
     );
-    expect(log.toSorted()).toEqual(['room', 'tent']);
+    expect(log).toEqual(['room', 'tent', 'undo tent']);
   });
 
   test('a call is trusted until an untrusted result or a message arrives', async () => {

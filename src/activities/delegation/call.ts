@@ -85,7 +85,16 @@ interface TaskLike<Input, Result> {
   readonly act?: never;
 }
 
-export interface CallAgent {
+/** The options that a call has only in a task's `run`. */
+export interface StopOptions {
+  /**
+   * Stops and undoes the call if the signal aborts before `run` has the result. The call then rejects with StepFailed,
+   * which `run` need not catch. Use the signal of an `AbortController` that `run` has created. Default: none.
+   */
+  readonly signal?: AbortSignal;
+}
+
+export interface CallAgent<MoreOptions = unknown> {
   /**
    * Runs a task with `run` as a step of the current one, and resolves to its result. Its calls are steps too, so they
    * share the budget and the limits, and are undone with the others. Rejects with StepFailed if the task fails.
@@ -93,7 +102,7 @@ export interface CallAgent {
   <Input, Result>(
     task: TaskLike<Input, Result>,
     input: NoInfer<Input>,
-    options?: Pick<AgentCallOptions, 'id' | 'instruction' | 'trusted'>,
+    options?: Pick<AgentCallOptions, 'id' | 'instruction' | 'trusted'> & MoreOptions,
   ): Promise<AsJson<Result>>;
   /**
    * Runs an agent as a step of the current task, and resolves to its output. A list of agents votes on the input.
@@ -102,7 +111,7 @@ export interface CallAgent {
   <const Who extends AgentLike | readonly AgentLike[]>(
     who: Who,
     input: InputOfAll<AgentOf<Who>>,
-    options?: Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions,
+    options?: (Who extends AgentLike ? AgentCallOptions<OutputOf<Who>> : VoteCallOptions) & MoreOptions,
   ): Promise<AsJson<StepOutputOf<Who>>>;
 }
 

@@ -4,6 +4,7 @@ import type { PassRequest, Receipt } from '../../core/delegation/pass';
 import type { CallRecord, Delivery, TaskMessage } from '../../core/delegation/types';
 import { failureInfo } from '../../core/errors/failure-info';
 import { truncate } from '../../core/text/one-line';
+import type { Suspension } from '../../core/task/activity-payloads';
 import type { Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
@@ -64,26 +65,37 @@ export class Deliveries {
 
   /** Delivers until the function ends. Returns the problem if a recorded message no longer matches its schema. */
   async execute(): Promise<string | undefined> {
+    const reported = new Set(this.running.listAborted());
     for (const record of this.request.ended) {
       const { message, until } = record.wait ?? {};
       const isTimer = until !== undefined && (message === undefined || !hasOutput(record));
       // A message that was sent in time beats the timer, also if no worker ran in between.
       if (isTimer) await this.deliverMessages(until);
       if (this.running.end() !== undefined) return undefined;
-      const problem = this.running.open.has(record.id)
-        ? await this.deliver(record, isTimer ? until : 0)
-        : undefined;
+      const call = this.running.open.get(record.id);
+      // The task must first record the stop of a call that this pass has aborted.
+      if (call === undefined || (call.signal?.aborted && !reported.has(call.id))) continue;
+      const problem = await this.deliver(record, isTimer ? until : 0);
       if (problem !== undefined) return problem;
     }
     await this.deliverMessages(Infinity);
     return undefined;
   }
 
-  /** Returns the calls of agents that had no result when the pass began, and that are recorded. */
-  unfinished(): string[] {
+  /** Returns the recorded calls of agents that the function gives up by returning. Undefined if there are none. */
+  listGivenUp(): Pick<Suspension, 'unfinished' | 'losers' | 'undoesEarly'> | undefined {
     const { running, request } = this;
     const others = new Set([...request.ended, ...running.matcher.added].map(({ id }) => id));
-    return [...running.open.values()].flatMap(({ id, isAgent }) => (isAgent && !others.has(id) ? [id] : []));
+    const unfinished = [...running.open.values()].flatMap(({ id, isAgent }) =>
+      isAgent && !others.has(id) ? [id] : [],
+    );
+    const losers = running.listLosers(request.ended.filter(hasOutput).map(({ id }) => id));
+    if (unfinished.length + losers.length === 0) return undefined;
+    return {
+      ...(unfinished.length > 0 && { unfinished }),
+      ...(losers.length > 0 && { losers }),
+      undoesEarly: true,
+    };
   }
 
   private async deliverMessages(sentBy: number): Promise<void> {

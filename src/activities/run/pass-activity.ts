@@ -82,7 +82,8 @@ async function reportPass(
   const end = running.end();
   if (end !== undefined && 'error' in end)
     return { ...toFailedPass(end.error), ...logThrown(log, 'The function of a task threw', end.error) };
-  const unfinished = end && orUndefined(deliveries.unfinished());
+  const givenUp = end && deliveries.listGivenUp();
+  const aborted = omitUndefined({ aborted: orUndefined(running.listAborted()) });
   const added = matcher.added.splice(0);
   const first = position ?? matcher.count - added.length + 1;
   const prepared = await prepareCalls(added, dependencies, (index) => inlineBytesAt(first + index));
@@ -90,11 +91,15 @@ async function reportPass(
     const { delivered } = deliveries;
     const lost = orUndefined(running.lostMessages());
     const postponed = orUndefined(matcher.missing().map(({ id }) => id));
-    return { suspension: { ...prepared, since, delivered, ...omitUndefined({ lost, postponed }) } };
+    const losers = running.waitsForPivot ? orUndefined(running.listLosers()) : undefined;
+    return {
+      suspension: { ...prepared, since, delivered, ...omitUndefined({ lost, postponed, losers }) },
+      ...aborted,
+    };
   }
   // The log shows the calls that the function did not await as cancelled.
-  const suspension = { ...prepared, since, delivered: [], ...omitUndefined({ unfinished }) };
-  const unawaited = added.length === 0 && unfinished === undefined ? {} : { suspension };
+  const suspension = { ...prepared, since, delivered: [], ...givenUp };
+  const unawaited = added.length === 0 && givenUp === undefined ? aborted : { suspension, ...aborted };
   const inlineBytes = position === undefined ? INLINE_MAXIMUM_BYTES : inlineBytesAt(position);
   const what = `The result of the task "${running.task}"`;
   return { ...unawaited, output: await store(dependencies.artifacts, end.value ?? null, inlineBytes, what) };

@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Duration } from '@temporalio/common';
 import type { Answer, Question } from '../questions/ask';
-import type { CallAgent, MapTask } from '../delegation/call';
+import type { CallAgent, MapTask, StopOptions } from '../delegation/call';
 import type { StreamedPart } from '../../core/streams/ui-part';
 import type { ScopeFields } from '../../core/task/task-scope';
 
@@ -10,7 +10,7 @@ import type { ScopeFields } from '../../core/task/task-scope';
  * start at any time, and must then make the same calls.
  */
 export interface RunContext extends ScopeFields {
-  readonly call: CallAgent;
+  readonly call: CallAgent<StopOptions>;
   /**
    * Runs a task for each of up to 100,000 items, as a batch that is one step. Resolves when all rows have ended, also if
    * some have failed. The rows share this task's budget, context and tenant, and are undone with it. Rejects with

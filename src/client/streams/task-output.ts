@@ -13,7 +13,7 @@ import { TaskFold } from '../../core/event-log/fold';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
 import { readPurpose } from '../../core/task/question-purpose';
 import type { AskedQuestion } from '../../core/task/questions';
-import { agentOf, mustComplete, planStep, rootOfStep } from '../../core/event-log/state';
+import { agentOf, isGivenUp, mustComplete, planStep, rootOfStep } from '../../core/event-log/state';
 import { type ModelUsage, totalOf } from '../../core/budget/usage';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
@@ -26,7 +26,7 @@ import { RecordCache } from '../../storage/calls/record-cache';
 import { RUN_STEP } from '../../core/delegation/types';
 import type { StackEntry } from '../../core/saga/compensation-stack';
 import { isOfEarlierAgent } from '../../core/saga/failed-undos';
-import { callersOf } from '../../core/delegation/call-tree';
+import { callersOf, subtreeOf } from '../../core/delegation/call-tree';
 import { isToolAgentName } from '../../core/naming/tool-agent';
 
 /** A part before it gets its cursor. */
@@ -156,6 +156,14 @@ export class TaskOutput {
       case 'stepFailed':
       case 'stepParked':
         return this.stop([event.step], 'failed');
+      case 'stepStopped': {
+        // A running attempt ends with its own event.
+        const steps = [event.step, ...subtreeOf(this.fold.passing, event.step).map(({ id }) => id)];
+        return this.stop(
+          steps.filter((step) => isGivenUp(this.fold.passing, step)),
+          'cancelled',
+        );
+      }
       case 'stepCancelled':
         return this.stop([event.step], 'cancelled');
       case 'compensated':

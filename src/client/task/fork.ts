@@ -15,6 +15,7 @@ import { TaskProjection } from '../../core/event-log/projection';
 import { readResume } from '../../core/task/resume';
 import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../../core/event-log/state';
 import type { TaskLog } from '../event-log/task-log';
+import { withLaterLosers } from '../../core/delegation/race-losers';
 import { latestState, undoneSince } from '../saga/undone';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { callStep, isClosed } from '../../core/delegation/call-tree';
@@ -95,7 +96,10 @@ export async function forkTask(
   const { beforeUndoing } = past;
   const fork = planless
     ? NOTHING_SHARED
-    : forkOf(state, overrides, now, { undone: await undoneSince(client, log), beforeUndoing });
+    : forkOf(withLaterLosers(state, await latestState(client, log)), overrides, now, {
+        undone: await undoneSince(client, log),
+        beforeUndoing,
+      });
   const origin = { kind: 'forked', workflowId: id, runId, number } as const;
   const startOf = (root: string): unknown =>
     planless
@@ -119,7 +123,7 @@ export async function previewFork(client: Client, log: TaskLog, at: Point): Prom
     undoneSince(client, log),
     latestState(client, log),
   ]);
-  const fork = forkOf(state, {}, Date.now(), { undone, beforeUndoing });
+  const fork = forkOf(withLaterLosers(state, latest), {}, Date.now(), { undone, beforeUndoing });
   const { shared, sharedEffects } = fork;
   // The fork also keeps the failures that a task's function has caught.
   const isKept = (id: string): boolean =>

@@ -12,7 +12,8 @@ import { type TaskState, stepState } from '../event-log/state';
 import { failureEvent, suspensionEvent } from '../event-log/step-events';
 import { omitUndefined } from '../values/omit-undefined';
 import { awaitedMessages, callRecord, inputOfCall } from './call-results';
-import { callerState, callsOf, isClosed, openCalls } from './call-tree';
+import { callerState, callsOf, isClosed, isStopped, openCalls } from './call-tree';
+import { abortEvents } from './stop-requests';
 import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
 import { type TaskScope, scopeOf } from '../task/task-scope';
 import { type SourceField, withSource } from '../source/error-source';
@@ -58,6 +59,8 @@ export interface PassOutcome extends SourceField {
   readonly needsKey?: string;
   readonly receipts?: readonly Receipt[];
   readonly suspension?: Suspension;
+  /** Open calls whose signals have aborted. */
+  readonly aborted?: readonly string[];
   readonly token?: string;
   /** Present if the function returned. */
   readonly output?: Stored;
@@ -110,7 +113,7 @@ export function passRequest(
 
 /** Returns true for a called task that its caller no longer waits for. A pass that was under way has no effect. */
 export function isAbandoned(state: TaskState, step: string): boolean {
-  return isClosed(state, step) || stepState(state, step).kind === 'cancelled';
+  return isClosed(state, step) || isStopped(state, step) || stepState(state, step).kind === 'cancelled';
 }
 
 /** Returns the events of a pass of `step`, in order. */
@@ -134,7 +137,7 @@ function isOver(state: TaskState, step: string): boolean {
 function listOutcomeEvents(
   state: TaskState,
   step: string,
-  { receipts = [], suspension, output, failure, needsKey, ...thrown }: PassOutcome,
+  { receipts = [], aborted = [], suspension, output, failure, needsKey, ...thrown }: PassOutcome,
 ): TaskEvent[] {
   if (needsKey !== undefined) return state.queue ? [] : [{ type: 'queueRequested', key: needsKey }];
   const events = receipts.flatMap((receipt) => receiptEvents(state, receipt));
@@ -143,6 +146,7 @@ function listOutcomeEvents(
     events.push(event);
     if (event.type !== 'stepSuspended') return events;
   }
+  events.push(...abortEvents(state, aborted));
   if (output !== undefined) events.push({ type: 'stepCompleted', step, output });
   if (failure !== undefined) events.push(withSource(failureEvent(state, step, failure), thrown));
   return events;

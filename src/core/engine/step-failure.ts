@@ -1,5 +1,5 @@
 /** Decides whether the failure of a step is final. */
-import { isClosed } from '../delegation/call-tree';
+import { isClosed, isStopped } from '../delegation/call-tree';
 import type { FailureInfo, FailureType } from '../errors/failures';
 import { neverBegan } from '../saga/compensation-stack';
 import { type AgentStep, type Step, hasAgent } from '../task/plan';
@@ -27,7 +27,7 @@ const NOT_REASSIGNABLE: readonly FailureType[] = [
 export function finalFailure(state: TaskState, step: Step, reassigns: boolean): FailureInfo | undefined {
   const now = stepState(state, step.id);
   if (now.kind !== 'failed' && now.kind !== 'arbitrating') return undefined;
-  if (isClosed(state, step.id)) return now.failure;
+  if (isClosed(state, step.id) || isStopped(state, step.id)) return now.failure;
   if (now.kind === 'failed')
     return reassigns && step.vote === undefined && mayBeAssigned(state, step, now.failure)
       ? undefined

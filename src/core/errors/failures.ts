@@ -235,6 +235,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Nothing was sent. Run `cadre show ID` to see the state of the task.',
   },
+  CancelRefused: {
+    retryable: false,
+    fix: 'Nothing was stopped. Run `cadre show ID` to see the steps of the task.',
+  },
   MessageTimedOut: {
     retryable: false,
     fix: 'Catch this error in `run`, or start again and send the message in time with `cadre send`.',

@@ -414,6 +414,7 @@ const COUNTED = {
   stepParked: ['failure'],
   stepResolved: ['how'],
   stepCancelled: [],
+  stepStopped: ['by'],
   stepRefused: undefined,
   stepFellBack: ['agent', 'from'],
   ballotRefused: undefined,

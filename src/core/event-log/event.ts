@@ -28,7 +28,7 @@ import type { QueueEvent } from '../task/queue';
 import type { TaskState } from './state';
 import type { ModelUsage } from '../budget/usage';
 import type { CastBallot, Undecided, VoteOutcome } from '../task/vote';
-import type { DelegateHistory, TaskMessage, Mapped } from '../delegation/types';
+import type { DelegateHistory, Stopper, TaskMessage, Mapped } from '../delegation/types';
 import type { TaskContext } from '../task/task-scope';
 import type { SourceField } from '../source/source-field';
 import type { RowCounts } from '../delegation/map';
@@ -273,6 +273,8 @@ export type TaskEvent =
       readonly atLimit?: true;
     }
   | { readonly type: 'stepCancelled'; readonly step: string; readonly usage?: readonly ModelUsage[] }
+  /** One call is cancelled and undone, while the other steps continue. Its caller gets a failure. */
+  | { readonly type: 'stepStopped'; readonly step: string; readonly by: Stopper }
   /** The breaker of the step's agent refused the call. The step waits and uses no attempt. */
   | ({ readonly type: 'stepRefused'; readonly step: string; readonly agent: string } & Refusal)
   /** The breaker of the agent `from` refused the call. The step now belongs to another agent. */

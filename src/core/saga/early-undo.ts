@@ -5,7 +5,7 @@
  * 2. An undo is late after {@link EARLY_UNDO_PATIENCE}, or when its attempts have run out. It then continues next to the
  *    task, and only new calls of a tool or agent with the same name wait.
  */
-import { callersOf, isClosed, subtreeOf } from '../delegation/call-tree';
+import { callersOf, isClosed, isStopped, subtreeOf } from '../delegation/call-tree';
 import { discardReason, rootCause, undoReason } from '../engine/ending';
 import type { FailureInfo } from '../errors/failures';
 import type { TaskEvent } from '../event-log/event';
@@ -66,7 +66,8 @@ function mayHaveSameName(state: TaskState, step: Step, entries: readonly StackEn
 
 /** Returns true for the failed call of an agent's code, which has not shown yet whether it catches the failure. */
 export function mayFailCaller(state: TaskState, { step, isWhole }: FailedWork): boolean {
-  return isWhole && step.call !== undefined && step.call.place === undefined && !isClosed(state, step.id);
+  if (isClosed(state, step.id) || isStopped(state, step.id)) return false;
+  return isWhole && step.call !== undefined && step.call.place === undefined;
 }
 
 /** Returns the `reason` that the compensation of `entry` gets. */

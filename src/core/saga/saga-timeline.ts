@@ -10,6 +10,7 @@ import {
   isLate,
 } from './compensation-stack';
 import { TaskFold } from '../event-log/fold';
+import { isStopped } from '../delegation/call-tree';
 import { type TaskState, actorOf, planStep, stepState, rootOfStep } from '../event-log/state';
 import type { LoggedTaskEvent } from '../event-log/projection';
 import { omitUndefined } from '../values/omit-undefined';
@@ -95,8 +96,9 @@ class TimelineBuilder {
     this.apply(event);
     for (const step of this.open) {
       const { kind } = stepState(this.state, step);
-      if (kind === 'completed' || kind === 'cancelled') this.open.delete(step);
-      if (kind !== 'cancelled') continue;
+      const isCancelled = kind === 'cancelled' || (kind === 'failed' && isStopped(this.state, step));
+      if (kind === 'completed' || isCancelled) this.open.delete(step);
+      if (!isCancelled) continue;
       const entry = this.known.get(keyOf({ direction: 'up', step, agent: this.actor(step) }));
       if (entry !== undefined) this.put({ ...entry, state: 'cancelled', endedAt: event.time });
     }
@@ -166,6 +168,9 @@ class TimelineBuilder {
       }
       case 'stepResolved':
         this.resolved('up', event, this.actor(event.step));
+        return;
+      case 'stepStopped':
+        this.open.add(event.step);
         return;
       case 'stepCancelled':
         this.end('up', event.step, this.actor(event.step), { state: 'cancelled', endedAt: time });

@@ -2,6 +2,7 @@
  * Describes what the state of a step does not say: that its model did not end cleanly, or that its agent was replaced.
  * The texts have only declared names and counts. The command line, the workbench and Temporal's Web UI share them.
  */
+import { callStep } from '../delegation/call-tree';
 import { formatCount, formatEndings } from '../delegation/report-line';
 import type { WorkReport } from '../delegation/work-report';
 import { displayAgent } from '../naming/display-names';
@@ -39,16 +40,18 @@ export function formatWorkReport(report: WorkReport): string {
   return counts === '' ? formatEndings(report) : `${formatEndings(report)} (${counts})`;
 }
 
-/** Returns one note per replaced agent of the step, one for a late undo, and one for an ending that was not clean. */
+/** Returns one note per replaced agent of the step, and one each for a stop, a late undo and an ending that was not clean. */
 export function listStepNotes(state: TaskState, step: string): string[] {
   const report = readReport(state, step);
   const current = assignmentOf(state, step)?.agent;
   const replacements = listReplacedAgents(state, step).map(
     ({ agent }) => `${current} replaced ${displayAgent(agent)}${formatReplacedWork(state, step, agent)}`,
   );
+  const stoppedBy = callStep(state, step)?.call?.stoppedBy;
   const hasLateUndo = state.lateUndos?.some((undo) => undo.step === step) && isOpen(state.phase);
   return [
     ...replacements,
+    ...(stoppedBy === undefined ? [] : [`stopped by ${stoppedBy === 'person' ? 'a person' : 'its signal'}`]),
     ...(hasLateUndo ? ['the undo is late: the task has continued, and cannot end before it'] : []),
     ...(report === undefined ? [] : [formatWorkReport(report)]),
   ];

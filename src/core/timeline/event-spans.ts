@@ -139,6 +139,8 @@ export class EventSpans {
     else if (event.type === 'stepFailed' || event.type === 'stepParked')
       this.endStep(event.step, event, 'failed');
     else if (event.type === 'stepCancelled') this.endStep(event.step, event, 'cancelled');
+    else if (event.type === 'stepStopped' && stepState(this.state, event.step).kind === 'failed')
+      this.endStep(event.step, event, 'cancelled');
     else if (event.type === 'stepResolved') {
       if (event.how === 'retry' || event.how === 'accept') reopen(this.stepSpan(event.step, event.time));
       else this.endStep(event.step, event, event.how === 'skip' ? 'completed' : 'failed');

@@ -100,8 +100,8 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   resolve(request: StepRequest & { readonly how: Resolution; readonly note: string }): Promise<void>;
   /** `hash` identifies the changes that the page has shown. */
   accept(request: StepRequest & { readonly hash: string; readonly note: string }): Promise<void>;
-  /** `undo`: also undoes the half-done rows of a batch, and waits for that. */
-  cancel(request: TaskRequest & { readonly undo?: boolean }): Promise<void>;
+  /** `undo`: also undoes the half-done rows of a batch, and waits for that. `step`: stops only that call. */
+  cancel(request: TaskRequest & { readonly undo?: boolean; readonly step?: string }): Promise<void>;
   /** Continues a task that reached its budget, or undoes the steps of a task that was terminated. */
   resume(request: TaskRequest & { readonly budget?: Budget }): Promise<TaskRequest>;
   undoPreview(request: TaskRequest): Promise<UndoPreview>;

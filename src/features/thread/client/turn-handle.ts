@@ -14,6 +14,7 @@ import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { reportLostServer } from '../../../client/connection/lost-server';
 import { withNoWorkerWarning } from '../../../client/deployment/warn-of-no-worker';
+import { type CancelOptions, readCancelOptions } from '../../../client/task/cancel-options';
 import { TaskFailedError } from '../../../client/task/task-failed-error';
 import { TaskHandle } from '../../../assembly/task-handle';
 import type { WaitReason } from '../../../core/thread/wait-reason';
@@ -89,8 +90,9 @@ export class TurnHandle<Answer> extends TaskHandle<Answer> {
     return addNote((await load(this.#artifacts, outcome.output)) as Answer, outcome);
   }
 
-  /** Removes a queued turn and its message from the thread. Cancels a running turn. */
-  override async cancel(): Promise<void> {
+  /** Removes a queued turn and its message from the thread. Cancels a running turn, or with `step` one of its calls. */
+  override async cancel(options: CancelOptions = {}): Promise<void> {
+    if (readCancelOptions(options) !== undefined) return super.cancel(options);
     const start = await this.#records.start.read();
     if (start === undefined && (await this.#findLostTask())?.isRunning) return super.cancel();
     if ((start ?? (await this.#records.withdraw())).kind === 'withdrawn') return this.#queue.remove(this.id);

@@ -301,7 +301,8 @@ export class TeamApi implements PageApi {
   say: PageApi['say'] = ({ id, step, text }) => this.client.task(id).say(text, { step });
   resolve: PageApi['resolve'] = ({ id, step, how, note }) => this.client.task(id).resolve(step, how, note);
 
-  async cancel({ id, undo }: Parameters<PageApi['cancel']>[0]): Promise<void> {
+  async cancel({ id, undo, step }: Parameters<PageApi['cancel']>[0]): Promise<void> {
+    if (step !== undefined) return this.client.task(id).cancel({ step });
     const batch = await this.client.openBatch(id);
     await (batch?.cancel({ undo: undo === true }) ?? this.client.task(id).cancel());
   }
