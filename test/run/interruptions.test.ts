@@ -2,6 +2,7 @@
 import { WithStartWorkflowOperation } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { TaskHandle } from '../../src/assembly/task-handle';
+import { STOP_UPDATE } from '../../src/core/delegation/stop-requests';
 import type { CadreError } from '../../src/core/errors/failures';
 import { agent } from '../support/agents';
 import { until } from '../support/cli';
@@ -190,6 +191,105 @@ test('a vote and an approval can lose a race', async () => {
     Promise.race([call([hang, broken], 1), call(book, 'room', { approval: true }), call(echo, 'won')]),
   );
   expect([result, world.log]).toEqual(['won', []]);
+});
+
+describe('`cancel({ step })`', () => {
+  const failureOf = (error: CadreError) => error.message;
+
+  test('stops and undoes one call with its calls, while the other continues', async () => {
+    world.lead = async (_input, { call }) => (await call(book, 'tent'), call(hang, 'boat'));
+    const task = await start(async ({ call, receive }) => {
+      const other = receive('go').then(() => call(book, 'room'));
+      return [await call(lead, 'trip').catch(failureOf), await other];
+    });
+    await stepIs(task, 'lead.hang', 'scheduled');
+    await task.cancel({ step: 'lead' });
+    await task.cancel({ step: 'lead' });
+    await task.send('go');
+    expect(await end(task)).toEqual(['Step "lead" (lead) failed: A person stopped this call', 'room done']);
+    expect(world.log).toEqual(['tent', 'undo boat', 'undo tent', 'undo trip', 'room']);
+  });
+
+  test('withdraws an approval and ends a vote', async () => {
+    const task = await start(({ call }) =>
+      Promise.all(
+        [call(book, 'room', { approval: true }), call([hang, hang], 1)].map((one) => one.catch(typeOf)),
+      ),
+    );
+    await stepIs(task, 'book', 'awaitingApproval');
+    await stepIs(task, 'vote', 'voting');
+    await task.cancel({ step: 'book' });
+    expect((await task.describe()).state.phase).toEqual({ kind: 'running' });
+    await task.cancel({ step: 'vote' });
+    expect([await end(task), world.log]).toEqual([['StepFailed', 'StepFailed'], []]);
+  });
+
+  test('refuses wrong arguments, a pivot and the steps after it, and changes nothing', async () => {
+    const task = await start(async ({ call }) => [
+      await call(book, 'room'),
+      await call(mail, 'pay', { ...PIVOT, approval: true }),
+      await call(mail, 'receipt', { approval: true }),
+    ]);
+    await stepIs(task, 'mail', 'awaitingApproval');
+    for (const [argument, message] of [
+      [{ steps: 'book' }, '`steps` is not an option of task.cancel'],
+      ['book', 'the argument of task.cancel'],
+      [{ step: undefined }, 'the id of a step'],
+      [{ step: 'boat' }, 'no such step'],
+      [{ step: 'run' }, 'cancel the whole task'],
+      [{ step: 'book' }, 'it has ended'],
+      [{ step: 'mail' }, 'a pivot and the steps after it'],
+    ] as const)
+      await expect(task.cancel(argument as never)).rejects.toThrow(message);
+    await answer(task, 'mail', 'awaitingApproval');
+    await stepIs(task, 'mail-2', 'awaitingApproval');
+    await expect(
+      temporal(task).executeUpdate(STOP_UPDATE, { args: [{ step: 'mail-2' }] }),
+    ).rejects.toMatchObject({
+      cause: { type: 'CancelRefused' },
+    });
+    await answer(task, 'mail-2', 'awaitingApproval');
+    await end(task);
+    expect(world.log).toEqual(['room', 'pay', 'receipt']);
+  });
+});
+
+test('an abort stops a running call, and a fork keeps its failure', async () => {
+  const task = await start(async ({ call, receive }) => {
+    const controller = new AbortController();
+    const stopped = call(hang, 'boat', { signal: controller.signal }).catch(typeOf);
+    await receive('stop');
+    controller.abort();
+    return [await stopped, await call(book, 'room'), await receive('end')];
+  });
+  await stepIs(task, 'hang', 'scheduled');
+  await task.send('stop');
+  await stepIs(task, 'receive-2', 'suspended');
+  for (const one of [await fork(task), task]) {
+    await one.send('end');
+    expect(await end(one)).toEqual(['StepFailed', 'room done', null]);
+  }
+  expect(world.log).toEqual(['undo boat', 'room']);
+});
+
+test('a fork repeats no call that has followed the undone loser of a race', async () => {
+  const task = await start(async ({ call, receive }) => {
+    await Promise.race([call(book, 'tent'), Promise.resolve()]);
+    await receive('go');
+    await call(mail, 'letter');
+    return receive('end');
+  });
+  await stepIs(task, 'book', 'completed');
+  await task.send('go');
+  await stepIs(task, 'receive-2', 'suspended');
+  let at = 0;
+  for await (const { number } of task.events()) at = number;
+  await task.send('end');
+  await end(task);
+  const forked = client().task((await client().fork(task.id, { at: { number: at } })).id);
+  await forked.send('end');
+  await end(forked);
+  expect(world.log).toEqual(['tent', 'letter', 'undo tent']);
 });
 
 test('an approval shows a stored input, and a refusal can be caught', async () => {

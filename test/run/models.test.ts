@@ -5,7 +5,7 @@ import { modelAgent } from '../../src/models/model-agent';
 import type { ScriptedToolCall } from '../../src/testing/scripted-model';
 import { modelOfFile } from '../models/scripted';
 import { agent } from '../support/agents';
-import { book, broken, echo, safe, stepIs, useStage, world } from './stage';
+import { book, broken, echo, hang, safe, stepIs, useStage, world } from './stage';
 
 const model = modelOfFile();
 const tools = {
@@ -45,7 +45,9 @@ const buyer = modelAgent({
   ...common('buyer'),
   agents: [archive, { agent: desk, onFailure: 'return' }, { agent: clerk, trusted: undefined as never }],
 });
-const { start, end, run } = useStage({ agents: [buyer, web, boss, patient, triage] });
+const middle = agent('middle', (input, { call }) => call(hang, input));
+const captain = modelAgent({ ...common('captain'), agents: [book, hang, middle] });
+const { start, end, run } = useStage({ agents: [captain, buyer, web, boss, patient, triage] });
 
 const use = (name: string, input?: unknown): ScriptedToolCall => ({
   name,
@@ -86,6 +88,21 @@ test('a failure can return to the model, and its step is undone', async () => {
   script({ patient: [[use('broken', 'car')]] });
   expect(await run(({ call }) => call(patient, 'trip'))).toContain('sold out');
   expect(world.log).toEqual(['undo car']);
+});
+
+test.each([
+  ['a delegate', 'hang', 'captain.hang'],
+  ["the call of a delegate's code", 'middle', 'captain.middle.hang'],
+])('a model reads that a person has stopped %s, and has no open work from it', async (_title, name, step) => {
+  script({ captain: [[use('book', 'room'), use(name, 'boat')]] });
+  const task = await start(({ call }) => call(captain, 'trip'));
+  await stepIs(task, step, 'scheduled');
+  await stepIs(task, 'captain.book', 'completed');
+  await task.cancel({ step });
+  expect(await end(task)).toMatch(
+    /room done[^]*A person stopped this call[^]*undone and have no effect: hang/,
+  );
+  expect([world.log, model.calls.length]).toEqual([['room', 'undo boat'], 2]);
 });
 
 test('a handoff passes on the conversation, and returns the output of the other agent', async () => {

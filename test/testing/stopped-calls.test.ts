@@ -1,0 +1,247 @@
+// The signals of calls, and the losers of races, in a task that runs in this process.
+import { z } from 'zod';
+import { ApplicationFailure, type RunContext, defineAgent, defineTask } from '../../src';
+import type { CadreError } from '../../src/core/errors/failures';
+import { callTask } from '../../src/testing/call-task';
+
+type Body = (context: RunContext) => unknown;
+
+let log: string[];
+let inside: Body;
+let slowStarted: Promise<void>;
+let markSlowStarted: () => void;
+
+const common = { description: 'For tests', input: z.string(), output: z.string() };
+const compensate = ({ input, outcome }: { input: string; outcome: string }): void =>
+  void log.push(`undo ${input} (${outcome})`);
+const untilAborted = (signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener('abort', () => resolve())));
+
+const book = defineAgent({
+  ...common,
+  name: 'book',
+  act(item) {
+    if (item === 'car') throw ApplicationFailure.nonRetryable('sold out', 'SoldOut');
+    log.push(item);
+    return item;
+  },
+  compensate,
+});
+const slow = defineAgent({
+  ...common,
+  name: 'slow',
+  skills: ['wait'],
+  async act(_item, { signal }) {
+    markSlowStarted();
+    await untilAborted(signal);
+    throw signal.reason;
+  },
+  compensate,
+});
+const watch = defineAgent({ ...common, name: 'watch', act: (item) => slowStarted.then(() => item) });
+const spare = defineAgent({
+  ...common,
+  name: 'spare',
+  skills: ['wait'],
+  act: () => String(log.push('spare')),
+});
+const lead = defineAgent({
+  ...common,
+  name: 'lead',
+  act: async (item, { call }) => call(slow, await call(book, item)),
+});
+const echo = defineAgent({ ...common, name: 'echo', trusted: true, act: (item) => item });
+const origins = defineAgent({ ...common, name: 'origins', act: (_item, { inputFrom }) => inputFrom.join() });
+const makeTask = (name: string, body: () => Body) =>
+  defineTask({
+    name,
+    description: 'For tests',
+    input: z.string(),
+    run: (_input, context) => body()(context),
+  });
+const inner = makeTask('inner', () => inside);
+
+function run(body: Body): Promise<unknown> {
+  log = [];
+  slowStarted = new Promise((resolve) => (markSlowStarted = resolve));
+  const config = {
+    agents: [book, slow, watch, spare, lead, echo, origins],
+    tasks: [makeTask('job', () => body), inner],
+  };
+  return callTask('job', '', { config, full: true });
+}
+
+/** In `callTask`, a sleep ends only when no step runs. */
+const settle = ({ sleep }: RunContext): Promise<void> => sleep('1 day');
+const listUndone = (): string[] => log.filter((line) => line.startsWith('undo'));
+const PIVOT = { kind: 'pivot' } as const;
+
+describe('an aborted call', () => {
+  test('rejects, is not replaced, and is undone before the next step', async () => {
+    const result = await run(async ({ call }) => {
+      const controller = new AbortController();
+      const stopped = call(slow, 'tent', { signal: controller.signal });
+      await call(watch, '');
+      controller.abort();
+      await call(book, 'room');
+      return stopped.catch(({ type, details }: CadreError) => ({ type, details }));
+    });
+    expect(result).toMatchObject({
+      type: 'StepFailed',
+      details: { failed: { failure: { type: 'Cancelled' } } },
+    });
+    expect(log).toEqual(['undo tent (unknown)', 'room']);
+  });
+
+  test.each(['an agent', 'a task'])('of %s is undone with its calls', async (who) => {
+    inside = ({ call }) => call(lead, 'tent');
+    await run(async ({ call }) => {
+      const controller = new AbortController();
+      const { signal } = controller;
+      void (who === 'a task' ? call(inner, '', { signal }) : call(lead, 'tent', { signal })).then(String);
+      await call(watch, '');
+      controller.abort();
+      await call(book, 'room');
+    });
+    expect(log).toEqual(['tent', 'undo tent (unknown)', 'undo tent (completed)', 'room']);
+  });
+
+  test('that has completed before the delivery rejects, and its compensation gets the output', async () => {
+    const result = await run(async ({ call }) => {
+      const controller = new AbortController();
+      const calls = ['room', 'tent'].map((item) => call(book, item, { signal: controller.signal }));
+      await Promise.any(calls);
+      controller.abort();
+      await call(book, 'bus');
+      return (await Promise.allSettled(calls)).map(({ status }) => status);
+    });
+    expect(result).toEqual(['fulfilled', 'rejected']);
+    expect(log).toEqual(['room', 'tent', 'undo tent (completed)', 'bus']);
+  });
+
+  test('never starts if its signal has aborted before', async () => {
+    await run(({ call }) => call(book, 'tent', { signal: AbortSignal.abort() }).catch(() => null));
+    expect(log).toEqual([]);
+  });
+
+  test('makes no later call untrusted', async () => {
+    const stopped: Body = ({ call }) =>
+      call(book, 'tent', { signal: AbortSignal.abort() }).catch(() => call(origins, ''));
+    expect(await run(stopped)).toBe('');
+  });
+
+  test('keeps a result that was delivered', async () => {
+    await run(async (context) => {
+      const controller = new AbortController();
+      await context.call(book, 'room', { signal: controller.signal });
+      controller.abort();
+      await settle(context);
+    });
+    expect(log).toEqual(['room']);
+  });
+
+  test('continues after the pivot', async () => {
+    const result = await run(async ({ call }) => {
+      await call(echo, '', PIVOT);
+      return call(book, 'room', { signal: AbortSignal.abort() });
+    });
+    expect([result, log]).toEqual(['room', ['room']]);
+  });
+});
+
+test('a failure that nothing awaits fails the task if the signal has not aborted', async () => {
+  const forgetful: Body = (context) => {
+    void context.call(book, 'car', { signal: new AbortController().signal });
+    return settle(context);
+  };
+  await expect(run(forgetful)).rejects.toThrow('sold out');
+});
+
+test.each<[string, () => object, string]>([
+  ['a controller', () => ({ signal: new AbortController() }), 'the `signal` of an AbortController'],
+  ['a timer', () => ({ signal: AbortSignal.timeout(1000) }), 'cannot come from `AbortSignal.timeout`'],
+  ['a pivot', () => ({ ...PIVOT, signal: new AbortController().signal }), 'is a pivot'],
+])('a signal is refused before the call starts: %s', async (_title, options, message) => {
+  await expect(run(({ call }) => call(book, 'room', options()))).rejects.toThrow(message);
+  expect(log).toEqual([]);
+});
+
+describe('a finished loser of a race', () => {
+  type Use = (winner: Promise<string>, loser: Promise<string>, context: RunContext) => Promise<unknown>;
+  const racing =
+    (use: Use): Body =>
+    async (context) => {
+      await use(context.call(book, 'room'), context.call(book, 'tent'), context);
+      await settle(context);
+    };
+
+  test.each<[string, Use]>([
+    ['`Promise.race`', (winner, loser) => Promise.race([winner, loser])],
+    ['`Promise.any`', (winner, loser) => Promise.any([winner, loser])],
+    ['`catch` and `finally`', (winner, loser) => Promise.any([winner, loser.catch(String).finally(String)])],
+    [
+      'a race after its end',
+      (winner, loser, context) => settle(context).then(() => Promise.race([winner, loser])),
+    ],
+    [
+      'a race and a pivot',
+      (winner, loser, { call }) => Promise.any([winner, loser]).then(() => call(echo, '', PIVOT)),
+    ],
+  ])('is undone after %s', async (_title, use) => {
+    await run(racing(use));
+    expect(listUndone()).toEqual(['undo tent (completed)']);
+  });
+
+  test.each<[string, Use]>([
+    ['is awaited later', (winner, loser) => Promise.race([winner, loser]).then(async () => await loser)],
+    ['has a `then`', (winner, loser) => Promise.race([winner, loser.then(String)])],
+    ['wins another race', (winner, loser) => Promise.race([winner, loser]).then(() => Promise.race([loser]))],
+    ['is in a `Promise.all`', (winner, loser) => Promise.all([Promise.race([winner, loser]), loser])],
+    ['is in no race', (winner) => winner],
+    [
+      'is read by `for await`',
+      async (winner, loser) => {
+        await Promise.race([winner, loser]);
+        for await (const item of [loser]) String(item);
+      },
+    ],
+    [
+      'is awaited after the pivot',
+      async (winner, loser, { call }) => {
+        await Promise.race([winner, loser]);
+        await call(echo, '', PIVOT);
+        await loser;
+      },
+    ],
+  ])('stays if it %s', async (_title, use) => {
+    await run(racing(use));
+    expect(log).toEqual(['room', 'tent']);
+  });
+
+  test('stays if it comes after the pivot', async () => {
+    await run(async (context) => {
+      await context.call(echo, '', PIVOT);
+      await racing((winner, loser) => Promise.race([winner, loser]))(context);
+    });
+    expect(log).toEqual(['room', 'tent']);
+  });
+
+  test('is undone if `run` returns before its delivery, also with a `then`', async () => {
+    await run(({ call }) => Promise.race(['room', 'tent'].map((item) => call(book, item).then(String))));
+    expect(listUndone()).toEqual([expect.stringContaining('undo tent')]);
+  });
+});
+
+test.each<[string, Body, string]>([
+  ['running', ({ call }) => Promise.any([call(watch, ''), call(slow, 'tent')]), 'unknown'],
+  [
+    'finished',
+    (context) =>
+      Promise.any(['room', 'tent'].map((item) => context.call(book, item))).then(() => settle(context)),
+    'completed',
+  ],
+])("the %s loser of a called task is undone before its caller's next step", async (_title, body, outcome) => {
+  inside = body;
+  await run(({ call }) => call(inner, '').then(() => call(book, 'bus')));
+  expect(log.slice(-2)).toEqual([`undo tent (${outcome})`, 'bus']);
+});
