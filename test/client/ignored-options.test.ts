@@ -39,7 +39,7 @@ test.each([
   expect(define).toThrow(`\`budgets\` is not an option of ${owner}.`);
 });
 
-describe('a client refuses an unknown option before it contacts a server', () => {
+describe('before it contacts a server,', () => {
   const connection = { workflowService: {}, plugins: [] } as never;
   const client = new CadreClient(new Client({ connection }), {
     artifacts: NO_STORE as never,
@@ -60,7 +60,7 @@ describe('a client refuses an unknown option before it contacts a server', () =>
     ['task.answer', () => client.task('one').answer('pay', 'yes', { hash: '', ...typo })],
     ['the access of chat.messages', () => chat.messages({ thread: 'one', ...typo })],
     ['Cassette.open', () => Cassette.open('answers.json', typo)],
-  ])('%s', async (owner, call) => {
+  ])('a client refuses an unknown option of %s', async (owner, call) => {
     await expect(call()).rejects.toThrow(`\`budgets\` is not an option of ${owner}.`);
   });
 });
