@@ -49,16 +49,11 @@ async function startRows(
   { budget, atOnce }: RunOptions,
 ): Promise<void> {
   const rows = plan.calls.map((_, index) => ({ index }));
-  const options = checkedOptions({
-    id: plan.id,
-    task: REHEARSE_TASK,
-    rows,
-    budget,
-    atOnce,
-    retryFailed: true,
-  });
+  const options = checkedOptions({ id: plan.id, task: REHEARSE_TASK, rows, budget, atOnce });
+  const found = await findBatch(client, options);
+  const retryFailed = found.known !== undefined;
   const ignore = (): void => undefined;
-  await startFound(client, await findBatch(client, options), options, { ignored: ignore, starts: ignore });
+  await startFound(client, found, { ...options, retryFailed }, { ignored: ignore, starts: ignore });
 }
 
 /** Returns the error with which the batch has stopped. Undefined if it has completed, or if the worker stopped first. */
