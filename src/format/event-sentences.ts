@@ -19,6 +19,7 @@ const RESOLVED = {
   skip: 'to skip the step',
   fail: 'to let the step fail',
   accept: 'to accept the recorded calls',
+  release: 'to release the waiting writes',
 } as const satisfies Record<Resolution, string>;
 
 const UNDO_RESOLVED = {
@@ -26,6 +27,7 @@ const UNDO_RESOLVED = {
   skip: 'to skip the undo',
   fail: 'to give up the undo',
   accept: 'to accept the recorded calls',
+  release: 'to release the writes that wait for the undo',
 } as const satisfies Record<Resolution, string>;
 
 /** Returns the text of an event, with the usage of models that it reports. `replacements` has seen the earlier events. */
@@ -170,12 +172,13 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
     case 'compensationScheduled':
       return `${undoSubject(event, replacements)} was scheduled${event.early ? ' early' : ''}${event.outcome === 'completed' ? '' : ', because the step may have had its effect'}`;
     case 'compensationLate':
-      return `${undoSubject(event, replacements)} is late, so the task continues next to it`;
+      return `${undoSubject(event, replacements)} is late, so the task continues ${event.asks ? 'without new writes' : 'next to it'}`;
     case 'compensationStarted':
       return `Attempt ${event.attempt} of the undo started on ${processOf(event.worker)}`;
     case 'compensated':
       return `${capitalize(replacements.formatWork(event) ?? 'the step')} was undone`;
     case 'compensationFailed':
+      if (event.timed) return `${undoSubject(event, replacements)} failed again: ${event.failure.message}`;
       return `${undoSubject(event, replacements)} failed and needs a person's decision: ${event.failure.message}`;
     case 'compensationResolved':
       return `A person chose ${UNDO_RESOLVED[event.how]}${detail(event.note)}`;

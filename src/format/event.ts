@@ -140,13 +140,14 @@ export class EventFormatter {
       case 'compensationLate':
         return this.paint(
           'yellow',
-          `${this.formatSubject(event)}is not undone yet; the undo is late, and the task continues`,
+          `${this.formatSubject(event)}is not undone yet; the undo is late, and the task continues${event.asks ? ' without new writes; needs attention (release)' : ''}`,
         );
       case 'compensated': {
         const subject = this.formatSubject(event);
         return subject === '' ? 'undone' : `${subject}is undone`;
       }
       case 'compensationFailed':
+        if (event.timed) return `${this.formatSubject(event)}still cannot be undone: ${event.failure.message}`;
         return this.paint(
           'red',
           `${this.formatSubject(event)}cannot be undone: ${event.failure.message}; needs attention${formatChoice(ONWARD)}`,

@@ -23,10 +23,12 @@ import {
   markGatedAgents,
   markModelAgent,
   markNamedHandoffs,
+  markWrites,
   markRequiredCalls,
   markStepOnlyTools,
   markWorkspace,
 } from '../activities/definition/model-agent-mark';
+import { classifyWrites } from './tools/classify-writes';
 import { checkNumber, makeModelLoop } from './loop/loop-factory';
 import { makeAgentLoop } from './sdk-agent/agent-factory';
 import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
@@ -260,7 +262,7 @@ export function modelAgent<Input, Output>(
     .map(([name, { min }]) => ({ name, min }));
   const withRules = markRequiredCalls(markGatedAgents(withTools, gated), required);
   const declared = markChecked(withRules, checked);
-  const modelled = markModelAgent(declared);
+  const modelled = markModelAgent(markWrites(declared, classifyWrites(declared)));
   const isChosenLater = definition.prepare !== undefined && factory.option === undefined;
   const marked = isChosenLater ? modelled : withModel(modelled, factory.option);
   if (space === undefined) return marked;

@@ -96,6 +96,10 @@ const PATCHES = {
   'tenant-knowledge': 'unreleased',
   /** A fallback can count twice in a vote that only names its quorum. Only runs with such a fallback record this patch. */
   'requires-named-quorum': 'unreleased',
+  /** A late undo holds only calls of the same name, and asks no person. Only runs with failed work record this patch. */
+  'late-undos-hold-writes': 'unreleased',
+  /** A failed compensation only waits for a person. Only runs with such a compensation record this patch. */
+  'retries-undos-on-timer': 'unreleased',
   /** A saga ignores an unknown option. Only runs with such an option record this patch. */
   'refuses-unknown-options': 'unreleased',
 } as const satisfies Record<string, Release>;

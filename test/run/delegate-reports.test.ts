@@ -305,9 +305,10 @@ describe("with onFailure: 'return'", () => {
     run = ({ call }) => call(chief, 'Go.');
     const task = await cadre.client.start('job', {});
     for await (const event of task.events({ follow: true })) {
-      if (event.type !== 'questionAsked') continue;
-      await task.resolve('chief.lead.manager.manager--lease', 'skip', 'It stays');
-      await task.answer(event.step, 'no', { hash: event.hash });
+      // The lead is handed back at its write, which waits for the undo.
+      if (event.type === 'stepHandedBack' && event.progressed)
+        await task.resolve('chief.lead.manager.manager--lease', 'skip', 'It stays');
+      if (event.type === 'questionAsked') await task.answer(event.step, 'no', { hash: event.hash });
     }
     const lines = model.calls
       .filter(({ request }) => /^(lead|chief)/.test(request.system))

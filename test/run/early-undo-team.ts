@@ -65,6 +65,7 @@ export const north = upgrader('north', ['upgrade']);
 export const gold = upgrader('gold');
 export const pro = upgrader('pro');
 export const mail = agent('mail', (input) => findCustomer(input).log.push('mail'));
+export const look = agent('look', (input) => findCustomer(input).log.push('look'), { effect: 'read' });
 export const lead = agent('lead', (input, context) => findCustomer(input).lead(context));
 
 const clerk = (name: string, more: object) =>
@@ -109,6 +110,7 @@ export const team = defineTeam({
     gold,
     pro,
     mail,
+    look,
     lead,
     first,
     second,

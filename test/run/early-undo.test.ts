@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { Worker } from '@temporalio/worker';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { type TaskState, isUnwinding } from '../../src/core/event-log/state';
+import { readInbox } from '../../src/client/task/inbox';
 import { openQuestions } from '../../src/core/task/details';
 import { callTask } from '../../src/testing/call-task';
 import { PREBUILT_BUNDLE } from '../../src/workers/build-id';
@@ -17,6 +18,7 @@ import {
   gold,
   job,
   lead,
+  look,
   mail,
   north,
   pro,
@@ -29,11 +31,14 @@ import { returnedState } from '../../src/features/batch/core/row-snapshots';
 
 const model = modelOfFile();
 const ended: string[] = [];
+/** The calls of `onQuestion`: the task, and the possible answers. */
+const asked: string[] = [];
 let cadre: ServerCadre;
 
 beforeAll(async () => {
   cadre = await startServerCadre(team.agents, {
     tasks: team.tasks,
+    onQuestion: ({ task, question }) => void asked.push(`${task} ${question.options?.join()}`),
     settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: 150 }],
   });
 });
@@ -79,6 +84,12 @@ async function repair(customer: Customer, task: TaskHandle<unknown>, step: strin
   await task.resolve(step, 'retry');
 }
 
+/** Releases the writes that wait for the late undo of `step`. */
+async function release(task: TaskHandle<unknown>, step: string): Promise<void> {
+  await logged(task, 'compensationLate');
+  await task.resolve(step, 'release', 'It cannot overwrite them');
+}
+
 async function runRow({ id }: Customer, retryFailed = false): Promise<unknown[]> {
   const batch = await cadre.client.batch({ id, task: 'job', rows: [{ customer: id }], retryFailed });
   const rows: unknown[] = [];
@@ -105,17 +116,49 @@ const GOLD_FAILS = { failing: ['gold'] };
 const UNDO_FAILS = { failing: ['gold'], beforeUndo: { gold: fail } };
 const SECOND_TRY = ['gold', 'undo gold', 'pro'];
 
-test.concurrent.each(PATHS)(
-  'an undo that hangs blocks no replacement in %s, and is awaited',
-  async (_path, play) => {
-    const customer = arrange(({ call }, id) => call(north, id), { failing: ['north', 'south'] });
-    customer.beforeUndo = { north: () => until(() => customer.plan === 'west') };
-    await play(customer);
-    expect(customer.log).toEqual(['north', 'south', 'undo south', 'west', 'undo north']);
-  },
-);
+const readAndWrite: Customer['run'] = ({ call }, id) =>
+  call(gold, id).catch(() => Promise.all([call(pro, id), call(mail, id), call(look, id)]));
 
-test.concurrent("an undo that hangs uses none of its caller's time, and stops no long task", async () => {
+test.concurrent.each(PATHS)('an undo that hangs holds the writes of %s, but no read', async (_path, play) => {
+  const customer = arrange(readAndWrite, GOLD_FAILS);
+  customer.beforeUndo = { gold: () => until(() => customer.log.includes('look')) };
+  await play(customer);
+  expect([customer.log.slice(0, 3), customer.plan]).toEqual([['gold', 'look', 'undo gold'], 'pro']);
+});
+
+test.concurrent.each<[string, (customer: Customer) => Promise<TaskHandle<unknown>>]>([
+  ['a task', start],
+  [
+    'a row',
+    async ({ id }) => {
+      await cadre.client.batch({ id, task: 'job', rows: [{ customer: id }] });
+      return cadre.client.task(rowTaskId(id, 1));
+    },
+  ],
+])('%s is in the inbox while its undo is late', async (_path, begin) => {
+  const customer = arrange(readAndWrite, GOLD_FAILS);
+  let isRepaired = false;
+  customer.beforeUndo.gold = async () => {
+    await until(() => customer.log.includes('look'));
+    customer.beforeUndo.gold = () => until(() => isRepaired);
+    throw new Error('The service is down');
+  };
+  const task = await begin(customer);
+  await until(() => asked.includes(`${task.id} release`));
+  expect((await temporal(task).describe()).memo?.['needsAttention']).toBe('gold');
+  expect(await readInbox(cadre.client.temporal, [{ id: task.id, goal: '' }])).toMatchObject([
+    { step: 'gold', undoing: true, failure: { type: 'UndoLate' }, answers: ['release'] },
+  ]);
+  await expect(task.resolve('gold', 'skip')).rejects.toThrow(/still runs/);
+  await expect(task.resolve('pro', 'release')).rejects.toMatchObject({ type: 'NotParked' });
+  expect(customer.log).toEqual(['gold', 'look']);
+  isRepaired = true;
+  await end(task);
+  expect((await temporal(task).describe()).memo?.['needsAttention']).toBeUndefined();
+  expect([customer.plan, asked.filter((one) => one.startsWith(task.id)).length]).toEqual(['pro', 1]);
+});
+
+test.concurrent("a released undo that hangs uses none of its caller's time, and stops no long task", async () => {
   const customer = arrange(async ({ call }, id) => {
     await call(lead, id, { policy: { scheduleToClose: 29_000 } });
     for (let count = 0; count < 25; count += 1) await call(mail, id);
@@ -123,7 +166,9 @@ test.concurrent("an undo that hangs uses none of its caller's time, and stops no
   });
   customer.lead = ({ call }) => call(north, customer.id);
   customer.beforeUndo = { north: () => until(() => customer.plan === 'pro') };
-  await end(await start(customer));
+  const task = await start(customer);
+  await release(task, 'lead.north');
+  await end(task);
   expect(customer.log.filter((line) => line !== 'mail')).toEqual(['north', 'south', 'pro', 'undo north']);
 });
 
@@ -302,23 +347,25 @@ test.concurrent('a retried row does undone work again with a new key', async () 
   expect(customer.log).toEqual([...SECOND_TRY, 'undo pro', 'gold']);
 });
 
-test.concurrent('a failed undo asks a person, and holds only calls of the same name, also in the next run', async () => {
+test.concurrent('a failed undo asks a person, and holds writes of any name, also in the next run', async () => {
   const customer = arrange(async ({ call }, id) => {
     await call(gold, id).catch(() => undefined);
-    const again = call(gold, id);
-    for (let count = 0; count < 25; count += 1) await call(mail, id);
+    const again = call(pro, id);
+    for (let count = 0; count < 25; count += 1) await call(look, id);
     return again;
   }, UNDO_FAILS);
   const task = await start(customer);
   await logged(task, 'compensationLate');
   await logged(task, 'continuedAsNew');
-  const state = await stepIs(task, 'mail-25', 'completed');
-  expect(openQuestions(state)).toMatchObject([{ step: 'gold', undoing: true }]);
+  const state = await stepIs(task, 'look-25', 'completed');
+  expect(openQuestions(state)).toMatchObject([
+    { step: 'gold', undoing: true, answers: ['retry', 'skip', 'release'] },
+  ]);
   await expect(task.resolve('gold', 'fail')).rejects.toMatchObject({ type: 'InputInvalid' });
   customer.failing = [];
   await repair(customer, task, 'gold');
   expect(isUnwinding(await end(task))).toBe(false);
-  expect(customer.log).toEqual(['gold', ...Array<string>(25).fill('mail'), 'undo gold', 'gold']);
+  expect(customer.log).toEqual(['gold', ...Array<string>(25).fill('look'), 'undo gold', 'pro']);
 });
 
 test.concurrent.each([
@@ -327,6 +374,7 @@ test.concurrent.each([
 ])('a task is not %s before its late undo', async (phase, log) => {
   const customer = arrange(tryTwice, UNDO_FAILS);
   const task = await start(customer);
+  await release(task, 'gold');
   await stepIs(task, 'run', 'completed');
   if (phase === 'cancelled') {
     await temporal(task).cancel();
@@ -337,39 +385,45 @@ test.concurrent.each([
   expect(customer.log).toEqual(log);
 });
 
-test.concurrent('a late undo still holds its name while a replacement fails', async () => {
-  const customer = arrange(
-    ({ call, receive }, id) =>
-      Promise.all([call(north, id, { approval: true }), receive('go').then(() => call(north, id))]),
-    { beforeUndo: { north: fail } },
-  );
+test.concurrent.each<[string, Customer['run'], Partial<Customer>, string, string[]]>([
+  ['a replacement', ({ call }, id) => call(north, id), {}, 'north', ['north', 'undo north', 'south']],
+  [
+    "the catch in an agent's code",
+    ({ call }, id) => call(lead, id),
+    SCENES["the catch in an agent's code"]?.[1] ?? {},
+    'lead.gold',
+    SECOND_TRY,
+  ],
+])('a late undo holds %s', async (_title, run, fields, step, log) => {
+  const customer = arrange(run, { ...fields, beforeUndo: { north: fail, gold: fail } });
   const task = await start(customer);
-  const approve = async () => {
-    await stepIs(task, 'north', 'awaitingApproval');
-    await task.answer('north', 'yes', { hash: (await task.question('north')).hash });
-  };
-  await approve();
-  await logged(task, 'compensationLate');
-  customer.failing = ['south'];
-  await task.send('go', null);
-  await until(async () => 'north-2' in (await task.describe()).state.steps);
-  await approve();
-  await approve();
-  await stepIs(task, 'north', 'completed');
-  await repair(customer, task, 'north');
+  await repair(customer, task, step);
   await end(task);
-  expect(customer.log).toEqual(['north', 'south', 'undo south', 'west', 'undo north', 'north']);
+  expect(customer.log).toEqual(log);
 });
 
-test.concurrent('a map waits for a late undo, because its rows may call the same agent', async () => {
-  const row = arrange(() => 'done');
+test.concurrent('a task whose writes wait for a late undo can be cancelled', async () => {
   const customer = arrange(
-    ({ call, map }, id) =>
-      call(gold, id).catch(() => Promise.all([map(job, [{ customer: row.id }]), call(mail, id)])),
+    async (context, id) => [await context.call(pro, id), await tryTwice(context, id)],
     UNDO_FAILS,
   );
   const task = await start(customer);
-  expect((await stepIs(task, 'mail', 'completed')).steps['map']).toEqual({ kind: 'waiting' });
+  await logged(task, 'compensationLate');
+  await temporal(task).cancel();
+  await repair(customer, task, 'gold');
+  await end(task, 'cancelled');
+  expect(customer.log).toEqual(['pro', 'gold', 'undo gold', 'undo pro']);
+});
+
+test.concurrent('a map waits for a late undo, because its rows may write', async () => {
+  const row = arrange(() => 'done');
+  const customer = arrange(
+    ({ call, map }, id) =>
+      call(gold, id).catch(() => Promise.all([map(job, [{ customer: row.id }]), call(look, id)])),
+    UNDO_FAILS,
+  );
+  const task = await start(customer);
+  expect((await stepIs(task, 'look', 'completed')).steps['map']).toEqual({ kind: 'waiting' });
   await repair(customer, task, 'gold');
   await end(task);
 });
@@ -392,6 +446,7 @@ test.concurrent('the rest of a caught Promise.all is undone when its called task
 test.concurrent('the time limit ends when a task waits only for a late undo', async () => {
   const customer = arrange(tryTwice, UNDO_FAILS);
   const task = await start(customer, { budget: { wallTime: 3_600_000 } });
+  await release(task, 'gold');
   await stepIs(task, 'run', 'completed');
   const events = (await temporal(task).fetchHistory()).events ?? [];
   const started = events.filter((event) => event.timerStartedEventAttributes);
@@ -417,12 +472,12 @@ test.concurrent('a row with a failed undo continues as a task, which asks a pers
   const customer = arrange(tryTwice, UNDO_FAILS);
   const rows = runRow(customer);
   const task = cadre.client.task(rowTaskId(customer.id, 1));
-  const state = await stepIs(task, 'run', 'completed');
+  const state = await stepIs(task, 'pro', 'waiting');
   // It also asks after its batch has stopped and continued.
   expect(returnedState(state).phase).toMatchObject({ kind: 'needsAttention', step: 'gold' });
   await repair(customer, task, 'gold');
   expect(await rows).toMatchObject([{ kind: 'completed' }]);
-  expect(customer.log).toEqual(['gold', 'pro', 'undo gold']);
+  expect(customer.log).toEqual(SECOND_TRY);
 });
 
 describe('afterwards', () => {

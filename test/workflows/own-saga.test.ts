@@ -139,6 +139,14 @@ test('a compensation without attempts left waits for a person', async () => {
   await expectToldAsLogged(handle);
 });
 
+test('a compensation without attempts left is tried again on a timer', async () => {
+  throws.set('a', Array<Error>(5).fill(new Error('The service is down')));
+  const handle = await script([work('a')], { end: 'fail' });
+  await failureOf(handle);
+  expect(world).toEqual(['do a', 'undo a completed']);
+  await expectToldAsLogged(handle);
+});
+
 test('a step that needs an approval shows its input', async () => {
   const handle = await script([{ id: 'send', agent: 'worker', input: 'hello', approval: {} }]);
   await reaches(handle, 'awaitingApproval');

@@ -25,7 +25,7 @@ export const worker = defineAgent({
   input: z.string(),
   output: z.string(),
   policy: once,
-  compensation: once,
+  compensation: { retry: { maximumAttempts: 2 } },
   act: (input, { step }) => {
     world.push(`do ${step}`);
     return `did ${input}`;

@@ -30,6 +30,8 @@ export interface AttemptStart extends AgentInput, EarlierAttempts {
   readonly attemptsAllowed?: ActRequest['attemptsAllowed'];
   readonly perCall?: ActRequest['perCall'];
   /** @internal */
+  readonly writesWait?: ActRequest['writesWait'];
+  /** @internal */
   readonly failureHandling?: ActRequest['failureHandling'];
 }
 

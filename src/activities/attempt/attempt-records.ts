@@ -59,7 +59,7 @@ export class AttemptRecords {
   }
 
   get gate(): CallGate {
-    const { scope, controller, heartbeat, clock } = this.basis;
+    const { scope, start, controller, heartbeat, clock } = this.basis;
     return (this.madeGate ??= new CallGate({
       signal: controller.signal,
       log: scope.log,
@@ -68,6 +68,7 @@ export class AttemptRecords {
       // A running call may finish its work.
       hasFailed: () => this.hasFailed && !this.running.isInsideCall,
       handBack: () => this.handBack.leaveWorker(),
+      holdWrite: start.writesWait && (() => this.handBack.leaveBeforeWrite()),
       onWait: () => clock.noteWait(),
     }));
   }

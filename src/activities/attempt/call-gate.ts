@@ -5,6 +5,7 @@
  *    While a call is running, others still begin: it may wait for a nested call, or for a call of the same answer.
  * 2. A write begins only after Temporal has accepted a heartbeat. Otherwise it waits until Temporal accepts one, or
  *    until the attempt is aborted.
+ * 3. If the writes of the task wait for a late undo, the attempt is handed back before its first write.
  */
 import { setImmediate } from 'node:timers/promises';
 import { backoff } from '../../core/time/backoff';
@@ -22,6 +23,8 @@ export interface CallGateOptions {
   readonly hasFailed: () => boolean;
   /** Ends the attempt, so that another worker continues it. */
   readonly handBack: () => never;
+  /** Present if no write may begin. Ends the attempt, so that its step waits. */
+  readonly holdWrite?: (() => never) | undefined;
   /** Called regularly while a write waits for Temporal. */
   readonly onWait: () => void;
 }
@@ -55,7 +58,8 @@ export class CallGate {
 
   /** Resolves when a write may begin. Rejects with the reason of the attempt's signal. */
   async confirmWrite(): Promise<void> {
-    const { signal, onWait, hasFailed } = this.options;
+    const { signal, onWait, hasFailed, holdWrite } = this.options;
+    holdWrite?.();
     const timer = setInterval(onWait, WAIT_INTERVAL);
     const confirmation = orAborted(this.waitForConfirmation(), signal);
     this.confirming.add(confirmation);

@@ -51,6 +51,12 @@ export class HandBack {
     return this.leave(this.makeStopFailure());
   }
 
+  /** Ends the attempt, because the writes of its task wait for a late undo. */
+  leaveBeforeWrite(): never {
+    const details = { ...this.keptWithResults(), progressed: true };
+    return this.leave(new CadreError('HandedBack', 'The next write waits for a late undo', { details }));
+  }
+
   makeStopFailure(): CadreError {
     return new CadreError('HandedBack', 'The worker is stopping', { details: this.keptWithResults() });
   }

@@ -1,3 +1,4 @@
+import type { ResolvedPolicy } from '../../core/attempt/policy';
 import { hasBuiltInAct } from './built-in-mark';
 
 /** A registered symbol, because the command line and the project may use different copies of Cadre. */
@@ -15,6 +16,18 @@ export function isModelAgent(agent: object): boolean {
 /** Returns true for a model agent without a user's code around its `act`. It does all its work in recorded calls. */
 export function recordsAllWork(agent: { readonly act: object }): boolean {
   return isModelAgent(agent) && hasBuiltInAct(agent);
+}
+
+const WRITES = Symbol.for('cadre.writes');
+
+export function markWrites<Agent extends object>(agent: Agent, writes: ResolvedPolicy['writes']): Agent {
+  return writes === undefined ? agent : { ...agent, [WRITES]: writes };
+}
+
+/** Returns how `agent` writes in its own step, or undefined if its code may write at any time. */
+export function readWritesMark(agent: { readonly act: object; readonly effect?: string | undefined }): ResolvedPolicy['writes'] {
+  if (agent.effect === 'read') return 'none';
+  return recordsAllWork(agent) ? (agent as { [WRITES]?: ResolvedPolicy['writes'] })[WRITES] : undefined;
 }
 
 const TOOL_AGENT = Symbol.for('cadre.tool-agent');

@@ -56,7 +56,7 @@ export type HookQuestion =
       readonly options: readonly string[];
       readonly about: unknown;
     }
-  /** A step or its compensation has run out of attempts. `text` is the failure. Call `task.resolve`. */
+  /** A step or its compensation has run out of attempts, or an undo is late. `text` is the failure. Call `task.resolve` with one of `options`. */
   | {
       readonly kind: 'parked';
       readonly text: string;

@@ -12,7 +12,7 @@ import type { Ending } from '../../core/engine/ending';
 import { type Action, nextActions, findEnding } from '../../core/engine/next-actions';
 import { assertNever } from '../../core/values/json';
 import type { Step } from '../../core/task/plan';
-import { isUnwinding, stepState } from '../../core/event-log/state';
+import { isUnwinding, planStep, stepState } from '../../core/event-log/state';
 import { LocalActions, type LocalRunOptions } from './local-actions';
 import type { RunRecord } from './run-record';
 import { Work } from './work';
@@ -28,6 +28,7 @@ import {
   listEarlyUndos,
   mayFailCaller,
 } from '../../core/saga/early-undo';
+import { findAskingUndo } from '../../core/saga/late-undos';
 import { callerLimitTimer } from '../../core/task/human-input';
 
 /** The end of a run. `blocked`: the action that this process cannot carry out. */
@@ -117,7 +118,7 @@ export class LocalRun {
   }
 
   private updateUndoDeadlines(undos: readonly EarlyUndo[]): void {
-    const timers = undos.filter(({ isLate }) => !isLate).map(earlyUndoTimer);
+    const timers = undos.filter(({ isLate }) => !isLate).map((undo) => earlyUndoTimer(undo));
     const fresh = Date.now() + EARLY_UNDO_PATIENCE;
     this.undoDeadlines = new Map(timers.map((timer) => [timer, this.undoDeadlines.get(timer) ?? fresh]));
   }
@@ -170,9 +171,19 @@ export class LocalRun {
   private carryOut(next: readonly Action[]): void {
     const last = next.at(-1);
     if (last?.kind === 'abandon') this.cancelSteps(last.steps);
-    this.blockedBy = next.find((action) => !this.actions.isPossible(action));
+    this.blockedBy = next.find((action) => !this.actions.isPossible(action)) ?? this.findWaitForLateUndo(next);
     if (this.blockedBy === undefined) for (const action of next) this.start(action);
     else for (const work of this.works.keys()) work.stop();
+  }
+
+  /** A row whose only work is a late undo continues as a task, because only a task can be in the inbox. */
+  private findWaitForLateUndo(next: readonly Action[]): Action | undefined {
+    const { state } = this.log;
+    const undo = this.options.batch && findAskingUndo(state);
+    if (undo === undefined) return undefined;
+    const hasSteps = [...this.running].some((id) => planStep(state, id) !== undefined);
+    const isIdle = !hasSteps && next.every(({ kind }) => kind === 'undoEarly' || kind === 'wait');
+    return isIdle ? { kind: 'waitForUndo', steps: [undo.step] } : undefined;
   }
 
   private start(action: Action): void {

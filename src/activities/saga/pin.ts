@@ -4,7 +4,7 @@ import { type ResolvedPolicy, fallbackOf } from '../../core/attempt/policy';
 import type { PinOutcome, PinRequest } from '../../core/task/activity-payloads';
 import { type Plan, agentsOf, kindProblem, validatePlan } from '../../core/task/plan';
 import type { AnyAgent } from '../define-agent';
-import { isModelAgent, readGatedAgents } from '../definition/model-agent-mark';
+import { isModelAgent, readGatedAgents, readWritesMark } from '../definition/model-agent-mark';
 
 /** Local activity that returns the policies of a saga's agents. Fails with AgentUnknown. */
 export type PinActivity = (request: PinRequest) => Promise<PinOutcome>;
@@ -45,9 +45,11 @@ export function policiesOf(
     // The history does not show whether a local agent runs, so a sender could not learn the fate of its text.
     const steerable = isModelAgent(agent) && !resolvedPolicy.local;
     const gatedAgents = readGatedAgents(agent);
+    const writes = readWritesMark(agent);
     const policy = {
       ...resolvedPolicy,
       ...(steerable && { steerable }),
+      ...(writes && { writes }),
       ...(gatedAgents && { gatedAgents }),
     };
     policies[name] = skills.length === 0 ? policy : { ...policy, skills };

@@ -12,6 +12,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { warnOnce } from '../../util/warn-of-options';
 import { entryKey } from '../../core/saga/compensation-stack';
 import { findFailedUndo } from '../../core/saga/failed-undos';
+import { findAskingUndo } from '../../core/saga/late-undos';
 
 /**
  * A step that waits for a person: for an approval, for the answer to its agent's question, or for a decision
@@ -71,7 +72,8 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
         if (event.type === 'stepRechecked') rechecked.add(event.step);
         if (event.type === 'stepSuspended') rechecked.delete(event.step);
         if (event.type === 'rememberFailed') since.set(SAVE_STEP, event.time);
-        if (event.type === 'compensationFailed') since.set(entryKey(event), event.time);
+        if (event.type === 'compensationLate' || (event.type === 'compensationFailed' && !event.timed))
+          since.set(entryKey(event), event.time);
         if (asks(event) && !(rechecked.delete(event.step) && event.type === 'stepParked'))
           since.set(event.step, event.time);
       }
@@ -86,7 +88,9 @@ async function itemsOf(client: Client, { id, goal }: ListedTask): Promise<InboxI
   return openQuestions(state).map((question): InboxItem => {
     const step = planStep(state, question.step);
     const agent = findAgentInQuestion(state, question);
-    const undo = isAboutUndo(question) ? findFailedUndo(state, question.step) : undefined;
+    const undo = isAboutUndo(question)
+      ? (findFailedUndo(state, question.step) ?? findAskingUndo(state))
+      : undefined;
     return {
       ...question,
       task: id,

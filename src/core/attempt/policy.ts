@@ -117,6 +117,11 @@ export interface ResolvedPolicy extends Readonly<TimeLimits> {
   readonly skills?: readonly string[];
   /** Present if the agent's outputs never contain untrusted text. */
   readonly trusted?: true;
+  /**
+   * @internal How the agent writes in its own step: not at all, or only in tool calls that pass the gate of the attempt.
+   * Absent if it may write at any time.
+   */
+  readonly writes?: 'none' | 'gated';
   /** Present if the agent reads the texts of `task.say`. */
   readonly steerable?: true;
   /** @internal The delegates that the agent may call only with an approval. Absent in policies of earlier releases. */

@@ -356,8 +356,12 @@ export type TaskEvent =
       readonly outcome: StepOutcome;
       readonly early?: true;
     } & StackEntry)
-  /** An early undo has taken 30 s, or has run out of attempts. The task continues next to it. */
-  | ({ readonly type: 'compensationLate' } & StackEntry)
+  /** An early undo has taken 30 s, or has run out of attempts. The task continues, but its writes wait. */
+  | ({
+      readonly type: 'compensationLate';
+      /** @internal See `LateUndo`. */
+      readonly asks?: true;
+    } & StackEntry)
   /** In the log only, like `stepStarted`. */
   | ({
       readonly type: 'compensationStarted';
@@ -369,6 +373,8 @@ export type TaskEvent =
   | ({
       readonly type: 'compensationFailed';
       readonly failure: FailureInfo;
+      /** Present for a further try on a timer, which asks no new question. */
+      readonly timed?: true;
       /** @internal */
       readonly recorded?: Recorded;
     } & StackEntry &

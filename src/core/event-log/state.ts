@@ -10,7 +10,7 @@ import type { Decision } from './decision';
 import type { FailureInfo, FailureType } from '../errors/failures';
 import { type Plan, type Step, finalSteps, stepActor } from '../task/plan';
 import type { ResolvedPolicy } from '../attempt/policy';
-import type { Compensation, SagaOptions, StackEntry, StackedEntry } from '../saga/compensation-stack';
+import type { Compensation, LateUndo, SagaOptions, StackEntry, StackedEntry } from '../saga/compensation-stack';
 import type { Stored } from '../values/stored';
 import type { HandedBack } from '../attempt/handed-back';
 import type { Recorded } from '../attempt/recorded';
@@ -205,7 +205,7 @@ export interface TaskState extends TaskScope, SaveState {
   /** Compensations, in the order of their starts. */
   readonly compensations?: readonly Compensation[];
   /** @internal The early undos without which the task has continued, until they end. */
-  readonly lateUndos?: readonly StackEntry[];
+  readonly lateUndos?: readonly LateUndo[];
   /** @internal The steps in and below which handoffs are not levels of delegation. */
   readonly flattened?: readonly string[];
   /** Present if the task has its result. */

@@ -95,8 +95,11 @@ export function failedUndoEvents(
   recorded: RecordedField = {},
 ): TaskEvent[] {
   const { step, agent } = entry;
-  const failed: TaskEvent = { type: 'compensationFailed', step, agent, failure, ...recorded };
-  const becomesLate = findCompensation(state, entry)?.early && !isLate(state, entry);
+  const failed = { type: 'compensationFailed' as const, step, agent, failure, ...recorded };
+  const { kind = 'running', early } = findCompensation(state, entry) ?? {};
+  // A compensation does not count as running during a try on a timer.
+  if (kind !== 'running') return [{ ...failed, timed: true }];
+  const becomesLate = early && !isLate(state, entry);
   return becomesLate ? [{ type: 'compensationLate', step, agent }, failed] : [failed];
 }
 

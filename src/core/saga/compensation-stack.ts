@@ -62,6 +62,14 @@ export interface StackedEntry extends StackEntry {
   readonly group: number;
 }
 
+/** An early undo without which its task has continued. */
+export interface LateUndo extends StackEntry {
+  /** Present if it has taken too long, and so puts its task into the inbox while it runs. */
+  readonly asks?: true;
+  /** Present if a person has released the writes that waited for it. */
+  readonly released?: true;
+}
+
 /** What is known about the step to undo: it returned its output, or its outcome is unknown. */
 export type StepOutcome = 'completed' | 'unknown';
 
@@ -85,8 +93,9 @@ export type Compensation = StackEntry & {
  * A person's choices for a step or compensation that ran out of attempts. `retry` tries again. `skip`
  * continues without it. `fail` is only for a step that had no effect: the step fails and earlier steps are
  * undone. `accept` is only for a caller whose code has reworded its calls: their recorded results count.
+ * `release` is only for a late undo: the writes that wait for it start, and the undo continues.
  */
-export const RESOLUTIONS = ['retry', 'skip', 'fail', 'accept'] as const;
+export const RESOLUTIONS = ['retry', 'skip', 'fail', 'accept', 'release'] as const;
 export type Resolution = (typeof RESOLUTIONS)[number];
 
 /**

@@ -1,6 +1,32 @@
 /** Reads the compensations that wait for a person. A step may have several, one for each of its agents. */
-import { type TaskState, assignmentOf } from '../event-log/state';
-import type { Compensation, StackEntry } from './compensation-stack';
+import type { FailureInfo, FailureType } from '../errors/failures';
+import { type TaskState, assignmentOf, planStep, policyOf } from '../event-log/state';
+import { type Compensation, type StackEntry, findCompensation } from './compensation-stack';
+
+/** The advice next to a failed compensation that {@link mayBeOutage}. */
+export const TIMED_UNDO_ADVICE =
+  'Cadre may try this undo again by itself for three days, so skip it before you undo the step by hand.';
+
+/** Returns false if only a person can help after this failure of a compensation. */
+export function mayBeOutage({ type, final, needsPerson }: FailureInfo): boolean {
+  const others: readonly string[] = ['OutcomeUnknown', 'UndoLate'] satisfies FailureType[];
+  return final !== true && needsPerson !== true && !others.includes(type);
+}
+
+/** Returns true if the compensation has failed, and a later try may succeed. A limit of one attempt forbids a repeat. */
+export function mayRetryOnTimer(state: TaskState, entry: StackEntry): boolean {
+  const undo = findCompensation(state, entry);
+  if (undo?.kind !== 'failed' || !mayBeOutage(undo.failure)) return false;
+  // The rows of a map try their own compensations again.
+  return planStep(state, entry.step)?.map === undefined && countUndoAttempts(state, entry) !== 1;
+}
+
+/** Returns the number of attempts that the policy gives a compensation. 0 means no limit. */
+export function countUndoAttempts(state: TaskState, { step, agent }: StackEntry): number {
+  const other = planStep(state, step)?.compensate;
+  const policy = other ? policyOf(state, other.agent) : policyOf(state, agent)?.compensation;
+  return policy?.retry.maximumAttempts ?? 1;
+}
 
 /** Returns the compensation that a decision about `step` resolves. */
 export function findFailedUndo({ compensations }: TaskState, step: string): Compensation | undefined {

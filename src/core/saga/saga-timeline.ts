@@ -176,6 +176,10 @@ class TimelineBuilder {
         this.end('up', event.step, this.actor(event.step), { state: 'cancelled', endedAt: time });
         return;
       case 'compensationScheduled':
+        if (findCompensation(this.state, event)?.kind === 'failed') {
+          this.beginTimedTry(event);
+          return;
+        }
         this.begin('down', event.step, event.agent, time, { state: 'running', outcome: event.outcome });
         this.markTiming(event);
         return;
@@ -189,6 +193,8 @@ class TimelineBuilder {
         this.end('down', event.step, event.agent, { state: 'undone', endedAt: time });
         return;
       case 'compensationFailed':
+        // A person may have decided during a timed try.
+        if (event.timed && findCompensation(this.state, event)?.kind !== 'failed') return;
         this.end('down', event.step, event.agent, { state: 'failed', failure: event.failure, endedAt: time });
         return;
       case 'compensationResolved': {
@@ -275,6 +281,12 @@ class TimelineBuilder {
     }
   }
 
+  /** The compensation stays failed during a try on a timer, whose attempt adds to the earlier ones. */
+  private beginTimedTry({ step, agent }: StackEntry): void {
+    const entry = this.entryOf('down', step, agent);
+    this.before.set(keyOf(entry), entry.attempts);
+  }
+
   /** An undo may be late before it starts, and gets its entry only then. */
   private markTiming(entry: StackEntry): void {
     if (!findCompensation(this.state, entry)?.early) return;
@@ -355,6 +367,7 @@ class TimelineBuilder {
     { step, how, note }: LoggedTaskEvent & { type: 'stepResolved' | 'compensationResolved' },
     agent: string,
   ): void {
+    if (how === 'release') return;
     const state = ({ retry: 'waiting', accept: 'waiting', skip: 'skipped', fail: 'failed' } as const)[how];
     this.end(direction, step, agent, { state, ...(note === '' ? {} : { note }) });
   }

@@ -20,7 +20,7 @@ export function listAwaitedUndos(state: TaskState, steps: readonly Step[]): Comp
   // An undo that has started shows that its failure was final and caught.
   const givenUp = state.own ? Object.keys(state.steps).filter((one) => isGivenUp(state, one)) : [];
   const awaited = listEarlyUndos(state, false, new Set(givenUp))
-    .filter((undo) => ready.some((step) => waitsForUndo(state, step, [undo])))
+    .filter((undo) => ready.some((step) => waitsForUndo(state, step, [undo], 'holdsWrites')))
     .flatMap(({ entries }) => entries);
   return open.filter((one) => awaited.some((entry) => sameEntry(one, entry)));
 }

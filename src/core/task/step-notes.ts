@@ -52,7 +52,7 @@ export function listStepNotes(state: TaskState, step: string): string[] {
   return [
     ...replacements,
     ...(stoppedBy === undefined ? [] : [`stopped by ${stoppedBy === 'person' ? 'a person' : 'its signal'}`]),
-    ...(hasLateUndo ? ['the undo is late: the task has continued, and cannot end before it'] : []),
+    ...(hasLateUndo ? ['the undo is late: the task cannot end before it'] : []),
     ...(report === undefined ? [] : [formatWorkReport(report)]),
   ];
 }

@@ -239,7 +239,8 @@ export class EventSpans {
   /** A failed undo waits on its own, because a replacement may run or ask in the same step. */
   private readUndoWaits(event: LoggedTaskEvent): void {
     const { type, time } = event;
-    if (type === 'compensationFailed') {
+    if (type === 'compensated') this.finish(`decision ${entryKey(event)}`, { time }, 'completed');
+    else if (type === 'compensationFailed' && !event.timed) {
       const { step } = event;
       const start = { kind: 'wait', name: 'wait for a decision', step } as const;
       this.begin(`decision ${entryKey(event)}`, this.stepSpan(step, time), time, start);

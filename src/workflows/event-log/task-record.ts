@@ -54,7 +54,7 @@ export class TaskRecord {
     this.show();
     if (this.clocks.update(this.state, event, Date.now()))
       for (const listener of this.clockListeners) listener();
-    if (event.type === 'compensationFailed') telemetrySink()?.compensationFailed(event.agent);
+    if (event.type === 'compensationFailed' && !event.timed) telemetrySink()?.compensationFailed(event.agent);
     if (!isOpen(this.state.phase)) this.publishEnd(event);
   }
 

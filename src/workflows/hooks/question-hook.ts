@@ -6,6 +6,7 @@ import { approvalSubject } from '../../core/task/step-inputs';
 import type { TaskRecord } from '../event-log/task-record';
 import { hasHook, startHook } from './start-hook';
 import { formatUndoSuffix } from '../../core/saga/failed-undos';
+import { UNDO_IS_LATE, listHoldingUndos } from '../../core/saga/late-undos';
 
 /** Starts `onQuestion` once for each wait for a person. */
 export class QuestionHook {
@@ -62,6 +63,9 @@ const PARKED = 'parked';
 function keyOf(state: TaskState, question: Question): string {
   if (question.kind !== PARKED) return `${question.kind} ${question.step} ${question.hash}`;
   if (question.isSave) return `${PARKED} save ${question.undoing} ${state.saving?.retries ?? 0}`;
+  // The compensations of late work run in the reverse order of this list, so they share one question.
+  if (question.failure.type === UNDO_IS_LATE.type)
+    return `${PARKED} late undo of ${listHoldingUndos(state).find(({ asks }) => asks)?.step}`;
   const step = question.undoing ? undoStep(question.step) : question.step;
   const suffix = question.undoing ? formatUndoSuffix(state, question.step) : '';
   return `${PARKED} ${step}${suffix} ${resolutionsOf(state, step)}`;

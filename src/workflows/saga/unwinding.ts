@@ -1,10 +1,11 @@
 /**
  * Undoes the steps of a task in the reverse order of their starts. Cancellations do not stop it. A
- * compensation that runs out of attempts waits for a person.
+ * compensation that runs out of attempts waits for a person, while `timed-undos.ts` tries it again.
  */
 import {
   ActivityCancellationType,
   CancellationScope,
+  condition,
   proxyActivities,
   workflowInfo,
 } from '@temporalio/workflow';
@@ -45,6 +46,8 @@ import type { TaskRecord } from '../event-log/task-record';
 import { storedActivityId } from '../opaque-ids';
 import { runMap } from '../run/map-step';
 import { isDiscardedEntry } from '../../core/task/replacement';
+import { countUndoAttempts, mayRetryOnTimer } from '../../core/saga/failed-undos';
+import { TimedUndos } from './timed-undos';
 
 type CompensateActivities = Record<
   string,
@@ -110,7 +113,9 @@ async function runCompensations(
   const unwinding: Unwinding = { ...steps, handedBack: new Map() };
   await CancellationScope.nonCancellable(async () => {
     const order = new UndoOrder((task.state.stack ?? []).filter(steps.includes));
+    const timed = TimedUndos.of(task);
     for (;;) {
+      if (timed.isOverruled) await condition(() => !timed.isOverruled);
       const action = undoAction(task.state, order);
       if (action === undefined) return;
       if (action.kind === 'undo') {
@@ -127,8 +132,31 @@ async function runCompensations(
         await (only !== undefined && batch.length === 1
           ? undo(task, only, unwinding)
           : Promise.all(batch.map((one) => undo(task, one, unwinding))));
-      } else await Promise.race(action.steps.map((step) => humanInput.resolution(step)));
+      } else {
+        const resolutions = action.steps.map((step) => humanInput.resolution(step));
+        for (const one of task.state.compensations ?? [])
+          if (one.kind === 'failed') retryOnTimer(task, one, unwinding);
+        await Promise.race(resolutions);
+      }
     }
+  });
+}
+
+/** Tries a failed compensation again from time to time, with one attempt each, if that can help. */
+export function retryOnTimer(
+  task: TaskRecord,
+  { step, agent }: StackEntry,
+  unwinding: Omit<Unwinding, 'handedBack'>,
+): void {
+  const entry = { step, agent };
+  TimedUndos.of(task).watch(entry, async (earlier) => {
+    const attemptsUsed = countUndoAttempts(task.state, entry) + earlier;
+    const handedBack = new Map<string, HandedBack>([[entryKey(entry), { attemptsUsed, called: true }]]);
+    const timed = { ...unwinding, handedBack };
+    const [one] = await prepared(task, [entry], timed);
+    // A person may have decided while workflow code computed the input.
+    if (one !== undefined && mayRetryOnTimer(task.state, entry))
+      await undo(task, { ...one, isTimed: true }, timed);
   });
 }
 
@@ -146,6 +174,7 @@ interface Prepared extends StepToUndo {
   readonly madeByCode: boolean;
   /** Progress of an activity that was handed back. */
   readonly handedBack: HandedBack | undefined;
+  readonly isTimed?: true;
 }
 
 /**
@@ -186,6 +215,7 @@ async function undo(task: TaskRecord, one: Prepared, { handedBack, early }: Unwi
   const { id: step, compensate } = planned;
   const entry = { step, agent };
   handedBack.delete(entryKey(entry));
+  if (!one.isTimed) TimedUndos.of(task).forget(entry);
   task.record({ type: 'compensationScheduled', step, agent, outcome, ...omitUndefined({ early }) });
   try {
     const done = await (compensate
@@ -249,7 +279,9 @@ function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promi
 }
 
 /** Open activities need different ids, and the late undo of a replaced agent may overlap with that of its replacement. */
-function chooseActivityId({ state }: TaskRecord, { planned: { id }, undoes: { agent } }: Prepared): string {
+function chooseActivityId({ state }: TaskRecord, { planned: { id }, undoes: { agent }, isTimed }: Prepared): string {
+  // A task has only one timed try at a time. No agent has this name.
+  if (isTimed) return `${undoStep(id)}/_timed`;
   const others = (state.compensations ?? []).filter((one) => one.step === id && one.agent !== agent);
   const overlaps = others.some(({ early, kind }) => early && kind === 'running');
   return overlaps ? `${undoStep(id)}/${agent}` : undoStep(id);

@@ -12,14 +12,19 @@ const BYTES_MAXIMUM = 20 * 1024 * 1024;
  */
 export function isDraining(task: TaskRecord): boolean {
   const { calls, steps } = task.state;
-  const { continueAsNewSuggested, historyLength, historySize } = workflowInfo();
-  if (!continueAsNewSuggested) return false;
-  if (historyLength > EVENTS_MAXIMUM || historySize > BYTES_MAXIMUM) return true;
+  if (!workflowInfo().continueAsNewSuggested) return false;
+  if (isHistoryLong()) return true;
   // The next run could not start before a late undo has ended.
   if (task.runningUndos.size > 0) return false;
   if (calls === undefined) return true;
   const keepRunOpen = carriesWaits(task) ? WORKS : [...WORKS, 'awaitingApproval', 'parked'];
   return !Object.values(steps).some(({ kind }) => keepRunOpen.includes(kind));
+}
+
+/** Returns true if the run should add no more events than it needs to end. */
+export function isHistoryLong(): boolean {
+  const { historyLength, historySize } = workflowInfo();
+  return historyLength > EVENTS_MAXIMUM || historySize > BYTES_MAXIMUM;
 }
 
 const WORKS: readonly StepState['kind'][] = ['scheduled', 'voting'];

@@ -17,6 +17,7 @@ import {
   resolutionsOf,
   singleRetryKey,
 } from '../state';
+import { UNDO_IS_LATE, findAskingUndo } from '../../saga/late-undos';
 import { SAVE_STEP } from '../../crdt/saving/saves';
 import type { FailureInfo } from '../../errors/failures';
 
@@ -91,6 +92,9 @@ export function withPhaseOfQuestions(state: TaskState): TaskState {
       return { ...state, phase: { kind: 'needsAttention', step, failure: now.failure } };
     }
   }
+  const late = findAskingUndo(state);
+  if (late !== undefined)
+    return { ...state, phase: { kind: 'needsAttention', step: late.step, failure: UNDO_IS_LATE } };
   if (state.phase.kind === 'cancelling') return state;
   // A failed early undo has hidden the cancellation.
   if (state.cancellation !== undefined && state.compensations !== undefined)

@@ -7,6 +7,7 @@ import {
   sameEntry,
   withCompensation,
 } from '../../saga/compensation-stack';
+import { findAskingUndo } from '../../saga/late-undos';
 import { restsOnUndoneWork } from '../../task/replacement';
 import { omitUndefined } from '../../values/omit-undefined';
 import type { TaskEvent } from '../event';
@@ -17,27 +18,47 @@ export const COMPENSATION_CHANGES: Changes<
   'compensationScheduled' | 'compensationLate' | 'compensated' | 'compensationFailed' | 'compensationResolved'
 > = {
   compensationScheduled: scheduled,
-  compensationLate: (state, { step, agent }) => ({
-    ...state,
-    lateUndos: [...(state.lateUndos ?? []), { step, agent }],
-  }),
-  compensated: (state, event) => settled(state, { ...compensationOf(state, event), kind: 'undone' }),
-  compensationFailed: (state, event) =>
-    withPhaseOfQuestions(
-      undoing(state, { ...compensationOf(state, event), kind: 'failed', failure: event.failure }),
-    ),
+  compensationLate: (state, { step, agent, asks }) =>
+    withPhaseOfLateUndo(state, {
+      ...state,
+      lateUndos: [...(state.lateUndos ?? []), { step, agent, ...omitUndefined({ asks }) }],
+    }),
+  compensated,
+  compensationFailed: failed,
   compensationResolved: resolved,
 };
 
+/** Updates the phase if the question about a late undo has changed since `before`. */
+function withPhaseOfLateUndo(before: TaskState, state: TaskState): TaskState {
+  return findAskingUndo(before) === findAskingUndo(state) ? state : withPhaseOfQuestions(state);
+}
+
+function compensated(state: TaskState, entry: StackEntry): TaskState {
+  const next = settled(state, { ...compensationOf(state, entry), kind: 'undone' });
+  const hasWaited = findCompensation(state, entry)?.kind === 'failed';
+  return hasWaited ? withPhaseOfQuestions(next) : withPhaseOfLateUndo(state, next);
+}
+
+function failed(state: TaskState, event: TaskEvent & { type: 'compensationFailed' }): TaskState {
+  const { failure, timed } = event;
+  const before = findCompensation(state, event);
+  // The decision of a person during a timed try stands.
+  if (timed && before?.kind === 'retry') return state;
+  if (timed && before?.kind === 'skipped') return undoing(state, { ...before, failure });
+  return withPhaseOfQuestions(undoing(state, { ...compensationOf(state, event), kind: 'failed', failure }));
+}
+
 function scheduled(state: TaskState, event: TaskEvent & { type: 'compensationScheduled' }): TaskState {
   const { step, outcome, early } = event;
+  // The compensation still waits for a person during a try on a timer.
+  if (findCompensation(state, event)?.kind === 'failed') return state;
   const next = undoing(state, {
     ...compensationOf(state, event),
     outcome,
     ...omitUndefined({ early }),
     kind: 'running',
   });
-  return early ? withoutReuse(next, step) : withPhaseOfQuestions(next);
+  return early ? withPhaseOfLateUndo(state, withoutReuse(next, step)) : withPhaseOfQuestions(next);
 }
 
 /** Keeps a replacement from reusing a call whose output rests on the undone `step`. No call has an empty key. */
@@ -69,6 +90,7 @@ function compensationOf(state: TaskState, entry: StackEntry): Omit<Compensation,
 
 /**
  * Applies a person's decision. `retry`: the compensation runs again. `skip`: the saga continues without it.
+ * `release`: writes no longer wait for the undos that are late now.
  */
 function resolved(
   state: TaskState,
@@ -76,9 +98,15 @@ function resolved(
   put: Put,
 ): TaskState {
   const { step, how, note } = event;
-  const failed = state.compensations?.find((one) => one.step === step && one.kind === 'failed');
-  if (failed?.kind !== 'failed') return state;
-  if (how !== 'retry') return withPhaseOfQuestions(settled(state, { ...failed, kind: 'skipped', note }));
+  if (how === 'release') return released(state);
+  const undo = state.compensations?.find((one) => one.step === step && one.kind === 'failed');
+  if (undo?.kind !== 'failed') return state;
+  if (how !== 'retry') return withPhaseOfQuestions(settled(state, { ...undo, kind: 'skipped', note }));
   const counted = resolvedOnceMore(state, undoStep(step), put, event.inBulk);
-  return withPhaseOfQuestions(undoing(counted, { ...compensationOf(state, failed), kind: 'retry' }));
+  return withPhaseOfQuestions(undoing(counted, { ...compensationOf(state, undo), kind: 'retry' }));
+}
+
+function released(state: TaskState): TaskState {
+  const lateUndos = state.lateUndos?.map((one) => ({ ...one, released: true as const }));
+  return withPhaseOfLateUndo(state, { ...state, ...omitUndefined({ lateUndos }) });
 }

@@ -19,6 +19,7 @@ export function withRecorded(state: TaskState, event: TaskEvent, put: Put): Task
     return without(state, event.step);
   const isAccepted =
     event.type === 'compensationResolved' &&
+    event.how !== 'release' &&
     state.compensations?.some((one) => one.step === event.step && lacksRecords(one)) === true;
   return isAccepted ? without(state, undoStep(event.step)) : state;
 }

@@ -339,28 +339,29 @@ describe('a turn that continues after failed work', () => {
     expect(world.effects).toEqual(['reserve', 'release']);
   });
 
-  test('asks its user next to a failed undo, and waits for an operator only when it is held up', async () => {
+  test('runs until its next write after a failed undo, and then waits for an operator', async () => {
     const answers = { shop: [['reserve'], ['pay'], ['reserve']] };
     const { page, sending, turn } = await order(answers, { isDown: true });
-    await sending;
-    expect(page.lastMessage?.metadata?.status).toBe('waiting');
-    expect(page.lastMessage?.metadata).not.toHaveProperty('waitsForOperator');
-    expect(await turn.readWait()).toBeNull();
-    await page.addToolApprovalResponse({ id: page.approvalId, approved: true });
     await waitForOperator(page);
+    expect([answers.shop, world.effects]).toEqual([[['reserve']], ['reserve']]);
     const details = taskDetails((await turn.describe()).state);
     expect(details).toContain('| waits for the undo of answer.reserve');
     expect(details).toContain('| failed (late): The service is down |');
 
     world.isDown = false;
     await turn.resolve(RESERVE, 'retry');
+    await sending;
+    await page.addToolApprovalResponse({ id: page.approvalId, approved: true });
     await until(() => page.lastMessage?.metadata?.status === 'completed', PATIENCE);
-    expect(world.effects).toEqual(['reserve', 'pay', 'release', 'reserve again']);
+    expect(world.effects).toEqual(['reserve', 'release', 'pay', 'reserve again']);
   });
 
   test('tells the failed undo of an agent from the question of its replacement', async () => {
     const { page, sending, turn } = await order({ shop: [['north']] }, { isDown: true });
+    await waitFor(turn, (state) => openQuestions(state).length === 1);
+    await turn.resolve(SHIP, 'release', 'The carriers share nothing');
     await waitFor(turn, (state) => openQuestions(state).length === 2);
+    expect(await turn.readWait()).toBeNull();
     const [undo, question] = await readInbox(cadre.client.temporal, [{ id: turn.id, goal: '' }]);
     expect(undo).toMatchObject({ step: SHIP, agent: 'north', replaced: 'north', undoing: true });
     expect(question).toMatchObject({ step: SHIP, agent: 'south', kind: 'question' });
