@@ -147,7 +147,8 @@ export class EventFormatter {
         return subject === '' ? 'undone' : `${subject}is undone`;
       }
       case 'compensationFailed':
-        if (event.timed) return `${this.formatSubject(event)}still cannot be undone: ${event.failure.message}`;
+        if (event.timed)
+          return `${this.formatSubject(event)}still cannot be undone: ${event.failure.message}`;
         return this.paint(
           'red',
           `${this.formatSubject(event)}cannot be undone: ${event.failure.message}; needs attention${formatChoice(ONWARD)}`,

@@ -7,9 +7,6 @@ import { applyChanges } from './customer';
 import type { Change, Ledger, PlacedBooking, Played } from './ledger';
 import { type Outcome, findRelied, listPath } from './outcome';
 
-/** Time in ms after which an undo is late. */
-const UNDO_PATIENCE = 30_000;
-
 /** Two bookings for one customer, in their order. */
 export type Rivals = readonly [PlacedBooking, PlacedBooking];
 
@@ -34,11 +31,10 @@ export function listRivals(ledger: Ledger): Rivals[] {
 }
 
 function mayOverlap(ledger: Ledger, rivals: Rivals): boolean {
-  if (areParallel(rivals) || isOneLoser(ledger, rivals)) return true;
+  if (areParallel(rivals) || isOneLoser(ledger, rivals) || wasReleased(ledger, rivals)) return true;
   const [first, second] = rivals;
-  // Only a call with the same name waits for a late undo, or starts the undo of a reusable call.
-  if (nameBooker(first) === nameBooker(second)) return false;
-  return mayBeLate(ledger, rivals) || mayAwaitReuse(rivals);
+  // Only a call with the same name starts the undo of a reusable call.
+  return nameBooker(first) !== nameBooker(second) && mayAwaitReuse(rivals);
 }
 
 /** Returns the name of the tool or the agent that has booked. */
@@ -74,12 +70,14 @@ function isOneLoser(ledger: Ledger, rivals: Rivals): boolean {
   );
 }
 
-/** A failed undo also delays the undos that come after it. */
-function mayBeLate({ changes }: Ledger, [first, second]: Rivals): boolean {
+/** Returns true if the person has let writes overtake a failed undo. That undo also delays those that come after it. */
+function wasReleased({ changes }: Ledger, [first, second]: Rivals): boolean {
   const findPlace = (type: Change['type'], booking: PlacedBooking): number =>
     changes.findIndex((change) => change.type === type && change.booking === booking);
   const between = changes.slice(findPlace('booked', first), findPlace('booked', second));
-  return between.some(({ type }) => type === 'undo failed') || second.at - first.at >= UNDO_PATIENCE;
+  return between.some(
+    ({ type, booking }) => type === 'undo failed' && booking.actor.script.undoIsRetried === 'afterwards',
+  );
 }
 
 /** Returns true if the first booking is behind a delegate's result, which the replacement of its caller may reuse. */

@@ -25,7 +25,10 @@ export function markWrites<Agent extends object>(agent: Agent, writes: ResolvedP
 }
 
 /** Returns how `agent` writes in its own step, or undefined if its code may write at any time. */
-export function readWritesMark(agent: { readonly act: object; readonly effect?: string | undefined }): ResolvedPolicy['writes'] {
+export function readWritesMark(agent: {
+  readonly act: object;
+  readonly effect?: string | undefined;
+}): ResolvedPolicy['writes'] {
   if (agent.effect === 'read') return 'none';
   return recordsAllWork(agent) ? (agent as { [WRITES]?: ResolvedPolicy['writes'] })[WRITES] : undefined;
 }

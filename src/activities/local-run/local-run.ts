@@ -171,7 +171,8 @@ export class LocalRun {
   private carryOut(next: readonly Action[]): void {
     const last = next.at(-1);
     if (last?.kind === 'abandon') this.cancelSteps(last.steps);
-    this.blockedBy = next.find((action) => !this.actions.isPossible(action)) ?? this.findWaitForLateUndo(next);
+    this.blockedBy =
+      next.find((action) => !this.actions.isPossible(action)) ?? this.findWaitForLateUndo(next);
     if (this.blockedBy === undefined) for (const action of next) this.start(action);
     else for (const work of this.works.keys()) work.stop();
   }

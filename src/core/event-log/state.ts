@@ -10,7 +10,13 @@ import type { Decision } from './decision';
 import type { FailureInfo, FailureType } from '../errors/failures';
 import { type Plan, type Step, finalSteps, stepActor } from '../task/plan';
 import type { ResolvedPolicy } from '../attempt/policy';
-import type { Compensation, LateUndo, SagaOptions, StackEntry, StackedEntry } from '../saga/compensation-stack';
+import type {
+  Compensation,
+  LateUndo,
+  SagaOptions,
+  StackEntry,
+  StackedEntry,
+} from '../saga/compensation-stack';
 import type { Stored } from '../values/stored';
 import type { HandedBack } from '../attempt/handed-back';
 import type { Recorded } from '../attempt/recorded';

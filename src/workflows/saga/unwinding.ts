@@ -279,7 +279,10 @@ function undoByOtherAgent(task: TaskRecord, agent: string, one: Prepared): Promi
 }
 
 /** Open activities need different ids, and the late undo of a replaced agent may overlap with that of its replacement. */
-function chooseActivityId({ state }: TaskRecord, { planned: { id }, undoes: { agent }, isTimed }: Prepared): string {
+function chooseActivityId(
+  { state }: TaskRecord,
+  { planned: { id }, undoes: { agent }, isTimed }: Prepared,
+): string {
   // A task has only one timed try at a time. No agent has this name.
   if (isTimed) return `${undoStep(id)}/_timed`;
   const others = (state.compensations ?? []).filter((one) => one.step === id && one.agent !== agent);
