@@ -350,6 +350,7 @@ export class TaskHandle<Result = Record<string, unknown>> {
    * `skip` continues without it. `fail` undoes the earlier steps, and is only allowed if the step certainly
    * had no effect. `accept` lets the {@link changedCalls} of the step keep their recorded results. After TaskFull,
    * `skip` ends the step and its callers, and keeps their completed calls.
+   * `release` starts the writes that wait for the late undo of `step`.
    * The log contains `note` (up to 500 characters). Throws NotParked if the step does not wait
    * for this decision. Throws NoWorker if no worker runs workflows for 30 s. Also throws InputInvalid,
    * TaskNotFound, WorkflowStuck.

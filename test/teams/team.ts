@@ -24,8 +24,8 @@ export interface Script {
   readonly rounds: readonly (readonly Move[])[];
   readonly ending: Ending;
   /**
-   * The first undo of each of the agent's bookings fails. The person retries it `soon`, or only `afterwards`, when `run`
-   * has got the result of its call.
+   * The first undo of each of the agent's bookings fails. The person retries it `soon`, or releases the writes and retries
+   * it only `afterwards`, when `run` has got the result of its call.
    */
   readonly undoIsRetried?: 'soon' | 'afterwards';
 }

@@ -303,7 +303,10 @@ export class World {
     const { actor } = failed.booking;
     const [outermost = actor] = listPath(actor);
     if (actor.script.undoIsRetried === 'soon') await delay(RETRY_DELAY);
-    else while (!awaited.has(outermost.move)) await once(this.progress, 'round');
+    else {
+      await this.client.task(task).resolve(step, 'release', 'Go on').catch(ignoreWithdrawn);
+      while (!awaited.has(outermost.move)) await once(this.progress, 'round');
+    }
     await this.client.task(task).resolve(step, 'retry').catch(ignoreWithdrawn);
   }
 
@@ -311,6 +314,8 @@ export class World {
   private async answerPerson({ task, step, question, idempotencyKey }: QuestionEvent): Promise<void> {
     if (this.questions.has(idempotencyKey)) return;
     this.questions.add(idempotencyKey);
+    // An undo that is only slow ends by itself.
+    if (question.kind === 'parked' && question.options.join() === 'release') return;
     if (question.kind === 'parked' && question.undoing) return this.retryUndo(task, step);
     if (question.kind === 'parked') {
       this.ledger.parked.push({ step, text: question.text });

@@ -27,7 +27,7 @@ export function sagaResolveCommand(saga: Command, execute: Execute): void {
         .addArgument(
           new Argument(
             '<how>',
-            'try it again, continue without it, undo the steps before it, or accept its reworded calls',
+            'try it again, continue without it, undo the steps before it, accept its reworded calls, or release the writes that wait for its late undo',
           ).choices(RESOLUTIONS),
         )
         .option('--note <text>', 'reason, recorded in the log', ''),
@@ -61,6 +61,7 @@ async function resolve(
 const WHY = {
   skip: 'the step stays as it is',
   fail: 'the step certainly had no effect',
+  release: 'the undo cannot overwrite the waiting writes',
   accept: 'the recorded calls still count',
 } as const satisfies Record<Exclude<Resolution, 'retry'>, string>;
 
@@ -68,5 +69,6 @@ const THEN = {
   retry: 'is tried again',
   skip: 'is skipped; the other steps continue',
   fail: 'fails; the steps before it are undone',
+  release: 'is still being undone; the waiting writes start',
   accept: 'continues with the results of its recorded calls',
 } as const satisfies Record<Resolution, string>;

@@ -107,6 +107,10 @@ export const FAILURES = {
     retryable: false,
     fix: 'Check whether the effect happened. If it did, run `cadre saga resolve ID STEP skip`. If not, use `retry` instead of `skip`. A `reconcile` function automates this check.',
   },
+  UndoLate: {
+    retryable: false,
+    fix: 'Repair the service that the compensation calls. The task then continues by itself. If the undo cannot overwrite later work, run `cadre saga resolve ID STEP release`.',
+  },
   RecordsMissing: {
     retryable: false,
     fix: 'Check in your own systems what the step has done. If its work is done, run `cadre saga resolve ID STEP skip`. With `retry`, it repeats the calls and effects whose records are lost. If a worker only used the wrong store, correct that first. For a batch, export its results, and start the rows that have not run under another id.',

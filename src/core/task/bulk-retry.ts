@@ -9,6 +9,7 @@ const DECIDED_SINGLY: readonly string[] = [
   'TaskFull',
   'OutcomeUnknown',
   'RecordsMissing',
+  'UndoLate',
   'ApprovalRefused',
   'ApprovalTimedOut',
   'RequiredCallRefused',

@@ -9,6 +9,7 @@ import { assertNever } from '../values/json';
 import { oneLine } from '../text/one-line';
 import type { Step } from './plan';
 import { type Resolution, hasFailedUndo } from '../saga/compensation-stack';
+import { UNDO_IS_LATE, findAskingUndo, mayRelease } from '../saga/late-undos';
 import { findAcceptObstacle } from '../delegation/acceptance';
 import { isTaskFull, waitsAtLimit } from '../delegation/full-task';
 import {
@@ -212,11 +213,15 @@ export function findAgentInQuestion(state: TaskState, question: Question): strin
 
 /** A decision names only the step, so the failed undos of one step are asked one at a time. */
 function listUndoQuestions(state: TaskState): Question[] {
+  const late = findAskingUndo(state);
   return (state.compensations ?? []).flatMap((undo): Question[] => {
-    if (undo.kind !== 'failed' || undo !== findFailedUndo(state, undo.step)) return [];
-    const { step, agent, failure } = undo;
+    const { step, agent } = undo;
+    const hasFailed = undo.kind === 'failed' && undo === findFailedUndo(state, step);
+    if (!hasFailed && undo !== late) return [];
+    const failure = hasFailed ? undo.failure : UNDO_IS_LATE;
+    const answers = [...(hasFailed ? ONWARD : []), ...(mayRelease(state, step) ? ['release' as const] : [])];
     const replaced = isOfEarlierAgent(state, undo) && { replaced: agent };
-    return [{ kind: 'parked', step, failure, undoing: true, answers: ONWARD, ...replaced }];
+    return [{ kind: 'parked', step, failure, undoing: true, answers, ...replaced }];
   });
 }
 
@@ -258,6 +263,11 @@ export function formatSpecialWait(failure: FailureInfo): string | undefined {
   return isCodeChanged(failure) ? 'waits for a rollback of its code' : undefined;
 }
 
+/** Returns the state of work whose undo asks a person. */
+export function formatUndoProblem({ type }: FailureInfo): string {
+  return type === UNDO_IS_LATE.type ? 'is not undone yet' : 'cannot be undone';
+}
+
 function formatParked(failure: FailureInfo): string {
   return formatSpecialWait(failure) ?? 'failed for good';
 }
@@ -277,7 +287,7 @@ export function formatQuestion(id: string, question: Question): { text: string; 
     return { text, command: answerCommand(id, question) };
   }
   const what = question.undoing
-    ? 'cannot be undone'
+    ? formatUndoProblem(question.failure)
     : question.isSave
       ? 'cannot be saved'
       : formatParked(question.failure);
@@ -350,6 +360,8 @@ export function formatStatus(state: TaskState): string {
   if (phase.kind === 'completed' && isDismissed(state)) return 'dismissed';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
   if (state.parkedSave?.undoing === false) return 'needs attention: cannot save its knowledge';
+  if (phase.failure.type === UNDO_IS_LATE.type)
+    return `needs attention: the undo of ${displayStep(phase.step)} is late`;
   const undo = findFailedUndo(state, phase.step);
   if (undo !== undefined) return `needs attention: cannot undo ${formatUndoneWork(state, undo)}`;
   return `needs attention: ${state.parkedSave ? `cannot undo ${displayStep(phase.step)}` : `${displayStep(phase.step)} ${formatParked(phase.failure)}`}`;

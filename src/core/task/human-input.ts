@@ -82,7 +82,8 @@ export function resolvedEvents(state: TaskState, decision: HumanDecision): TaskE
 
 export function resolvedEvent(state: TaskState, { step, how, note, wait }: HumanDecision): TaskEvent {
   if (state.parkedSave !== undefined) return { type: 'saveResolved', how, note };
-  const type = isUnwinding(state) || hasFailedUndo(state, step) ? 'compensationResolved' : 'stepResolved';
+  const isAboutUndo = how === 'release' || isUnwinding(state) || hasFailedUndo(state, step);
+  const type = isAboutUndo ? 'compensationResolved' : 'stepResolved';
   return { type, step, how, note, ...(wait !== undefined && how !== 'accept' && { inBulk: true }) };
 }
 

@@ -40,6 +40,7 @@ import { isTurn } from '../../core/thread/turn-of-task';
 import type { TaskRecord } from '../event-log/task-record';
 import { QuestionHook } from '../hooks/question-hook';
 import { hasFailedUndo } from '../../core/saga/compensation-stack';
+import { checkLateUndoDecision } from '../../core/saga/late-undos';
 import { findAcceptObstacle, hashChanges } from '../../core/delegation/acceptance';
 import { findRunningStep, waitsAtLimit } from '../../core/delegation/full-task';
 
@@ -133,6 +134,8 @@ export class HumanInput {
       const resolving = readHumanDecision(candidate);
       const { state } = this.task;
       const { step, how } = resolving;
+      checkLateUndoDecision(state, step, how);
+      if (how === 'release') return resolving;
       if (!isParked(state, step)) {
         const parked = openQuestions(state).filter(({ kind }) => kind === 'parked');
         const others =
@@ -255,7 +258,7 @@ export class HumanInput {
   }
 
   /** Updates the memo and the search attribute, and starts `onQuestion`, if the open questions have changed. */
-  private show(): void {
+  show(): void {
     if (this.deferred !== undefined && this.task.waitRules.sharesMemoWrite) {
       this.deferred.isDue = true;
       return;

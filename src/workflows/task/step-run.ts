@@ -460,6 +460,7 @@ export class StepRun {
     return {
       ...actRequest(this.task.state, this.step, this.inlineMaximum, handedBack, this.reassign !== undefined),
       ...this.inWorkflowCode,
+      ...(this.undos.holdsWritesOf(this.step) && { writesWait: true }),
     };
   }
 }

@@ -3,7 +3,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { hashChanges } from '../../../../core/delegation/acceptance';
 import { isTaskFull } from '../../../../core/delegation/full-task';
-import { type Question, formatSpecialWait, shortHash } from '../../../../core/task/details';
+import { TIMED_UNDO_ADVICE, mayBeOutage } from '../../../../core/saga/failed-undos';
+import {
+  type Question,
+  formatSpecialWait,
+  formatUndoProblem,
+  shortHash,
+} from '../../../../core/task/details';
 import { ANSWERS } from '../../../../core/task/approval';
 import type { Resolution } from '../../../../core/saga/compensation-stack';
 import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
@@ -138,6 +144,7 @@ const MEANINGS: Readonly<Record<Resolution, readonly [string, string]>> = {
   retry: ['Try again', 'with new attempts'],
   skip: ['Skip', 'continue without it'],
   fail: ['Fail', 'it had no effect: undo the steps before it'],
+  release: ['Release', 'start the waiting writes, which the undo may overwrite'],
   accept: ['Accept', 'continue with the recorded results'],
 };
 
@@ -167,13 +174,14 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
   const calls = changed?.filter(({ caller }) => caller === step) ?? [];
   const title = question.isSave
     ? `The task cannot ${undoing ? 'take back' : 'save'} its knowledge`
-    : `${formatWork(step, question.replaced)} ${undoing ? 'cannot be undone' : problem}`;
+    : `${formatWork(step, question.replaced)} ${undoing ? formatUndoProblem(failure) : problem}`;
   return (
     <>
       <h2>{title}</h2>
       <Failure failure={{ ...failure, message: displayMessage(failure.message, id), fix }} />
       {error !== undefined && <Failure failure={error} />}
       <ChangedCalls calls={calls} />
+      {undoing && !question.isSave && mayBeOutage(failure) && <p>{TIMED_UNDO_ADVICE}</p>}
       <label>
         Note, for the log
         <input value={note} maxLength={500} onInput={({ currentTarget }) => setNote(currentTarget.value)} />
