@@ -20,7 +20,13 @@ const inner = defineTask({
   input: z.null(),
   run: (_input, context) => runInner(context),
 });
-const { start, end, client, batchId } = useStage({ cache: '0', tasks: [inner] });
+/** The task of each call of `onQuestion`, by its idempotency key. */
+const asked = new Map<string, string>();
+const { start, end, client, batchId } = useStage({
+  cache: '0',
+  tasks: [inner],
+  hooks: { onQuestion: ({ idempotencyKey, task }) => void asked.set(idempotencyKey, task) },
+});
 
 const signing =
   (item: string) =>
@@ -140,6 +146,7 @@ describe('the decision `accept`', () => {
     await accept(task);
     expect(await end(task)).toEqual(['old 1 done', 'same done', 'old 2 done']);
     expect(world.log.toSorted()).toEqual(['old 1', 'old 2', 'same']);
+    await until(() => [...asked.values()].filter((id) => id === task.id).length === 2);
   });
 
   test.each<[string, Caller]>([
@@ -187,7 +194,7 @@ describe('the decision `accept`', () => {
     await task.resolve('run', 'retry').catch(() => undefined);
     await until(async () => JSON.stringify(await task.changedCalls()).includes('castle'));
     const report = await client().accept(selection, { token: preview.token });
-    expect(report.counts.requested).toBe(0);
+    expect(report.items).toMatchObject([{ status: 'changed' }]);
     await expect(task.acceptChanges('run', hashChanges(shown.failure), '')).rejects.toMatchObject({
       type: 'NotParked',
     });

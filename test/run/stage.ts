@@ -5,6 +5,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import type { AgentContext } from '../../src/activities/agent-context';
 import type { AnyAgent } from '../../src/activities/define-agent';
+import type { QuestionEvent } from '../../src/activities/hooks/hooks';
 import type { RunContext } from '../../src/activities/run/run-context';
 import { type Task, defineTask } from '../../src/activities/tasks/define-task';
 import type { TaskHandle } from '../../src/assembly/task-handle';
@@ -53,6 +54,7 @@ export function useStage({
   agents = [] as AnyAgent[],
   tasks = [] as Task[],
   sharesKnowledge = true,
+  hooks = {} as { onQuestion?: (event: QuestionEvent) => void },
 } = {}) {
   const job = defineTask({
     name: 'job',
@@ -66,6 +68,7 @@ export function useStage({
     process.env['CADRE_RUN_CACHE'] = cache;
     cadre = await startServerCadre([echo, safe, origin, mail, book, hang, lead, broken, ...agents], {
       tasks: [job, ...tasks],
+      ...hooks,
       settings: [{ key: 'limit.historyCount.suggestContinueAsNew', value: runEvents }],
     });
   });

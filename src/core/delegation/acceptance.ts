@@ -6,7 +6,7 @@
  * 3. The first key still matches, so a rollback needs no decision.
  */
 import type { FailureInfo } from '../errors/failures';
-import { type TaskState, stepState } from '../event-log/state';
+import { type TaskState, planStep, resolutionsOf, stepState } from '../event-log/state';
 import { inputHash } from '../task/approval';
 import type { Step } from '../task/plan';
 
@@ -24,9 +24,16 @@ export function findAcceptObstacle(state: TaskState, step: string): string | und
   return asking && `the approval of "${asking.step}" is open, and must be answered first`;
 }
 
+/** Returns how often a person has accepted calls of `caller`. These decisions do not count as retries. */
+export function countAcceptances(state: TaskState, caller: string): number {
+  return resolutionsOf(state, `${caller}/accepted`);
+}
+
 /** Returns the state in which the changed calls have their new keys. */
 export function withAcceptedCalls(state: TaskState, { changes = [] }: FailureInfo): TaskState {
-  if (state.plan === undefined) return state;
+  const caller = planStep(state, changes[0]?.step ?? '')?.call?.by;
+  if (state.plan === undefined || caller === undefined) return state;
+  const resolutions = { ...state.resolutions, [`${caller}/accepted`]: countAcceptances(state, caller) + 1 };
   const keys = new Map(changes.map(({ step, key }) => [step, key]));
   const accept = (step: Step): Step => {
     const { call } = step;
@@ -34,5 +41,5 @@ export function withAcceptedCalls(state: TaskState, { changes = [] }: FailureInf
     if (call === undefined || key === undefined) return step;
     return { ...step, call: { ...call, key, firstKey: call.firstKey ?? call.key } };
   };
-  return { ...state, plan: { ...state.plan, steps: state.plan.steps.map(accept) } };
+  return { ...state, resolutions, plan: { ...state.plan, steps: state.plan.steps.map(accept) } };
 }

@@ -80,6 +80,7 @@ export function resolvedEvents(state: TaskState, decision: HumanDecision): TaskE
   return keeps ? keepEvents(state, event.step, event.note) : [event];
 }
 
+/** Returns the only event of a decision that does not keep the work of a full task. */
 export function resolvedEvent(state: TaskState, { step, how, note, wait }: HumanDecision): TaskEvent {
   if (state.parkedSave !== undefined) return { type: 'saveResolved', how, note };
   const isAboutUndo = how === 'release' || isUnwinding(state) || hasFailedUndo(state, step);

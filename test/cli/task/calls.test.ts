@@ -52,6 +52,13 @@ async function printed(...args: string[]): Promise<string> {
   return `${ended.stdout}${ended.stderr}`;
 }
 
+/** Repeats a command that has missed the wait, because the list was behind or the task was checking its code again. */
+async function printChanges(...args: string[]): Promise<string> {
+  let text = '';
+  await until(async () => (text = await printed(...args)).includes('old input'));
+  return text;
+}
+
 async function waiting(id: string): Promise<TaskHandle<unknown>> {
   const task = await (await cli.client()).start('trip', {}, { id });
   await stepIs(task, 'receive', 'suspended');
@@ -127,14 +134,13 @@ test('changed code is a difference in a call, which `accept` shows and then lets
     );
     await task.send('signed');
     await stepIs(task, 'run', 'parked');
-    expect(await printed('show', 'before')).toMatch(
-      /has changed its calls: .*\(retry \/ fail \/ accept\)\n +call lead .*\n +old input: "Rome"\n +new input: "Oslo"\n +→ Deploy/,
-    );
+    const changedLead = /call lead .*\n +old input: "Rome"\n +new input: "Oslo"\n/;
+    const shown = await printChanges('show', 'before');
+    expect(shown).toMatch(/has changed its calls: .*\(retry \/ fail \/ accept\)\n/);
+    expect(shown).toMatch(changedLead);
     const selection = ['accept', '--task', 'trip'];
-    const client = await cli.client();
-    await until(async () => (await client.previewAccept({ task: 'trip' })).items.length > 0);
-    const preview = await printed(...selection);
-    expect(preview).toMatch(/ before\n +call lead .*\n +old input: "Rome"\n +new input: "Oslo"\n/);
+    const preview = await printChanges(...selection);
+    expect(preview).toMatch(changedLead);
     const confirm = [...selection, '--yes', '--token', /--token (\w+)/.exec(preview)?.[1] ?? '', '--json'];
     expect(json(await cli.run(confirm))).toMatchObject({
       action: 'accept',

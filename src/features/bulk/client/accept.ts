@@ -1,8 +1,9 @@
 /** Accepts the recorded calls of the tasks that wait because a deployment has reworded them. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { TaskHandle } from '../../../assembly/task-handle';
 import { type SelectedTask, selectTasks } from '../../../client/listing/select-tasks';
 import { readChangedCalls } from '../../../client/task/changed-calls';
-import { hashChanges } from '../../../core/delegation/acceptance';
+import { countAcceptances, hashChanges } from '../../../core/delegation/acceptance';
 import { isCadreError } from '../../../core/errors/failures';
 import { stepState } from '../../../core/event-log/state';
 import { formatQuestion, isCodeChanged, openQuestions } from '../../../core/task/details';
@@ -12,6 +13,10 @@ import type { BulkItem, BulkOutcome, LeftItem, Target } from '../core/bulk';
 import type { Action, BulkClient, TaskPreview } from './action';
 
 type Outcome = Omit<BulkOutcome, 'id'>;
+
+/** Time in ms to wait for a step that checks whether its code was rolled back. It is not parked meanwhile. */
+const RECHECK_PATIENCE = 30_000;
+const POLL_INTERVAL = 500;
 
 export class Accept implements Action {
   constructor(private readonly client: BulkClient) {}
@@ -36,7 +41,8 @@ export class Accept implements Action {
       const { step, failure, answers } = question;
       if (answers.includes('accept')) {
         const item = { id, step, changedCalls: calls.filter(({ caller }) => caller === step) };
-        listed.push({ item, target: { id, firstRunId, wait: { step, id: hashChanges(failure) } } });
+        const wait = { step, id: hashChanges(failure) };
+        listed.push({ item, target: { id, firstRunId, wait, acceptances: countAcceptances(state, step) } });
       } else {
         const { text: message, command } = formatQuestion(id, question);
         left.push({ id, step, reason: 'needsDecision', message, command });
@@ -47,28 +53,37 @@ export class Accept implements Action {
 
   async apply(target: Target, note: string): Promise<Outcome> {
     const { id, wait } = target;
-    const { temporal, artifacts } = this.client;
-    const obstacle = await this.findObstacle(target);
-    if (obstacle !== undefined || wait === undefined) return obstacle ?? { status: 'unneeded' };
-    try {
-      await new TaskHandle(temporal, artifacts, id).acceptChanges(wait.step, wait.id, note);
-      return { status: 'requested' };
-    } catch (error) {
-      // The workflow refuses the decision if the wait has ended or changed since the read.
-      const later = isCadreError(error) && error.type === 'NotParked' && (await this.findObstacle(target));
-      if (later) return later;
-      throw error;
+    const task = new TaskHandle(this.client.temporal, this.client.artifacts, id);
+    for (const deadline = Date.now() + RECHECK_PATIENCE; Date.now() < deadline; await delay(POLL_INTERVAL)) {
+      const obstacle = await this.findObstacle(target);
+      if (obstacle === 'rechecking') continue;
+      if (obstacle !== undefined || wait === undefined) return obstacle ?? { status: 'unneeded' };
+      try {
+        await task.acceptChanges(wait.step, wait.id, note);
+        return { status: 'requested' };
+      } catch (error) {
+        // The workflow refuses the decision if the wait has ended or changed since the read.
+        if (!isCadreError(error) || error.type !== 'NotParked') throw error;
+      }
     }
+    return {
+      status: 'failed',
+      message: 'is running its code again. Repeat the command if it still waits afterwards',
+    };
   }
 
   /** Returns undefined if the step still waits with the changes of the preview. */
-  private async findObstacle({ id, firstRunId, wait }: Target): Promise<Outcome | undefined> {
+  private async findObstacle(target: Target): Promise<Outcome | 'rechecking' | undefined> {
+    const { id, firstRunId, wait, acceptances } = target;
     const found = await readRunningTask(this.client.temporal, id);
-    const shown = found?.waits.find(({ step }) => step === wait?.step);
-    if (found?.state === undefined || shown === undefined) return { status: 'unneeded' };
-    const now = stepState(found.state, shown.step);
-    const isSame = now.kind === 'parked' && hashChanges(now.failure) === wait?.id;
-    if (found.firstRunId === firstRunId && isSame) return undefined;
+    if (found?.state === undefined || wait === undefined) return { status: 'unneeded' };
+    const now = stepState(found.state, wait.step);
+    const isUndecided =
+      found.firstRunId === firstRunId && countAcceptances(found.state, wait.step) === acceptances;
+    if (isUndecided && (now.kind === 'waiting' || now.kind === 'scheduled')) return 'rechecking';
+    const shown = found.waits.find(({ step }) => step === wait.step);
+    if (shown === undefined) return { status: 'unneeded' };
+    if (isUndecided && now.kind === 'parked' && hashChanges(now.failure) === wait.id) return undefined;
     return { status: 'changed', message: shown.message, command: shown.command };
   }
 }

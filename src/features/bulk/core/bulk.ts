@@ -68,6 +68,8 @@ export interface Target {
   readonly firstRunId: string;
   /** Present in a retry and in an acceptance. */
   readonly wait?: { readonly step: string; readonly id: string };
+  /** Present in an acceptance: the number of earlier ones of the step. */
+  readonly acceptances?: number;
   /** Present in a dismissal: the time of the turn's last question or answer. */
   readonly idleSince?: number;
 }
