@@ -358,6 +358,7 @@ async function raceForOne(calls: readonly Call[], { call }: RunContext): Promise
 async function playScript({ rounds, ending }: Script, context: RunContext): Promise<Given[]> {
   const finishers: Given[] = [];
   for (const [round, moves] of rounds.entries()) {
+    context.stream(`round ${round}\n`);
     const given = moves.every(isRacer)
       ? await (moves[0]?.losers ? raceForOne(moves, context) : race(moves, context, finishers))
       : await Promise.all(moves.map((move) => makeMove(move, context)));
@@ -366,11 +367,23 @@ async function playScript({ rounds, ending }: Script, context: RunContext): Prom
   return ending === 'fails' ? fail('The task gives up') : [...finishers];
 }
 
+const herald = defineAgent({
+  name: 'herald',
+  description: 'Takes a request that each worker words differently',
+  input: z.string(),
+  output: z.null(),
+  act: () => null,
+});
+
 const job = defineTask({
   name: 'job',
   description: 'Plays the script of a team',
-  input: z.custom<Script>(),
-  run: playScript,
+  input: z.custom<Script & { rewords: boolean }>(),
+  async run(script, context) {
+    // The worker after a kill acts as a deployment.
+    if (script.rewords) await context.call(herald, `Hello from ${process.pid}`);
+    return playScript(script, context);
+  },
 });
 
 const usher = defineAgent({
@@ -422,7 +435,7 @@ const read = defineTask({
 });
 
 export default defineTeam({
-  agents: [...agents.values(), ...voters, witness, usher, reader],
+  agents: [...agents.values(), ...voters, witness, herald, usher, reader],
   tasks: [job, row, mapped, read],
   onQuestion: (event) => report(event.task, { type: 'question', event }),
 });

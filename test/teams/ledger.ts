@@ -197,6 +197,8 @@ export class Ledger {
   readonly answers: Answer[] = [];
   /** The steps that have waited for an operator. No script leads to that. */
   readonly parked: Pick<Answer, 'step' | 'text'>[] = [];
+  /** True if the person has accepted a reworded call. */
+  hasAccepted = false;
   readonly modelCalls: Actor[] = [];
   /** The answers to Cadre's question whether other work has replaced the failed calls. */
   readonly recoveryChecks: ('yes' | 'no')[] = [];

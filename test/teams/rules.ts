@@ -31,6 +31,7 @@ import {
   listPath,
   listSubtree,
 } from './outcome';
+import { checkProgress } from './run-rules';
 import { checkQuestions, checkRepeats } from './stop-rules';
 import { type Vote, listMoves } from './team';
 import { checkCustomers } from './undo-rules';
@@ -75,6 +76,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'each prompt of a model with a board extends the one before': checkPromptGrowth,
   'notes add no model call': checkAddedCalls,
   'no write runs unasked after a note, and an empty board makes none ask': checkWritesAfterNotes,
+  'the progress of `run` arrives once and in order': checkProgress,
   'a task stays within its budget': checkBudget,
   'a decision has the ballots that its rule requires': checkVotes,
   'no reservation outlasts a task without a crash': checkReservations,

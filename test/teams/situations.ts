@@ -118,6 +118,7 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'race whose losers are aborted': ifCompleted(anyActor(({ call }) => call.losers === 'aborted')),
   'call that a person has stopped': ({ ledger }) =>
     ledger.listGiven('run').some(({ failure }) => failure?.includes('A person stopped this call')),
+  'reworded call that a person has accepted': ({ ledger }) => ledger.hasAccepted,
   'failed delegate whose replacement needs an approval': anyActor(
     ({ agent, ended }) => agent === 'junior' && ended === 'failed',
   ),

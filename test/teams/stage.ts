@@ -132,12 +132,13 @@ export async function startStage(
 
 async function startTask(
   client: CadreClient,
-  { script, host, budget: calls }: Team,
+  { script, host, killAt, budget: calls }: Team,
   id: string,
 ): Promise<Outcome['task']> {
   const budget = calls === undefined ? {} : { budget: { calls } };
   if (host === 'map') return client.start('mapped', { world: id, script }, { id, ...budget });
-  if (host !== 'chat') return client.start('job', script, { id, ...budget });
+  if (host !== 'chat')
+    return client.start('job', { ...script, rewords: killAt !== undefined }, { id, ...budget });
   const { agent, id: move } = findFirstCall(script);
   const thread = client.thread(id, { agent, ...budget });
   const deadline = Date.now() + PATIENCE;

@@ -1,6 +1,7 @@
 /** Everything outside the worker for one task: the service, the model and the person. All of them write to the ledger. */
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
+import { acceptCalls } from './run-rules';
 import type { QuestionEvent } from 'cadre';
 import type { CadreClient } from '../../src/assembly/cadre-client';
 import { assertNever } from '../../src/core/values/json';
@@ -317,6 +318,10 @@ export class World {
     // An undo that is only slow ends by itself.
     if (question.kind === 'parked' && question.options.join() === 'release') return;
     if (question.kind === 'parked' && question.undoing) return this.retryUndo(task, step);
+    if (question.kind === 'parked' && question.text.includes('"herald"')) {
+      this.ledger.hasAccepted = true;
+      return acceptCalls(this.client.task(task));
+    }
     if (question.kind === 'parked') {
       this.ledger.parked.push({ step, text: question.text });
       return this.client.task(task).cancel();

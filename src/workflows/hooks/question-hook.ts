@@ -1,4 +1,6 @@
 import { condition } from '@temporalio/workflow';
+import { countAcceptances } from '../../core/delegation/acceptance';
+import { isTaskFull } from '../../core/delegation/full-task';
 import type { QuestionCall } from '../../core/hooks/hook-request';
 import { type Question, openQuestions, findAgentInQuestion } from '../../core/task/details';
 import { type TaskState, planStep, resolutionsOf, undoStep } from '../../core/event-log/state';
@@ -68,7 +70,9 @@ function keyOf(state: TaskState, question: Question): string {
     return `${PARKED} late undo of ${listHoldingUndos(state).find(({ asks }) => asks)?.step}`;
   const step = question.undoing ? undoStep(question.step) : question.step;
   const suffix = question.undoing ? formatUndoSuffix(state, question.step) : '';
-  return `${PARKED} ${step}${suffix} ${resolutionsOf(state, step)}`;
+  // A caller continues without a retry after an acceptance or a rollback, and may then be parked again.
+  const later = `${countAcceptances(state, step)} ${isTaskFull(question.failure)}`;
+  return `${PARKED} ${step}${suffix} ${resolutionsOf(state, step)} ${later}`;
 }
 
 function callOf(state: TaskState, question: Question): QuestionCall {
