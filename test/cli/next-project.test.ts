@@ -84,6 +84,27 @@ describe('the .env files', () => {
     expect(load()).toBe('{"a":"b"},["c"],d');
   });
 
+  test('give a worker the values that Next.js gives the web server', () => {
+    const lines = [
+      'A=1',
+      'A: 2',
+      'B=${A:-3}',
+      'C="C:\\repo"',
+      "D='C:\\repo #1'",
+      'E="open #1',
+      'F=\n"next line"',
+      '\texport  G = a=b c \t# remark',
+      'H=${Z}/$G/${Y:-none}',
+      'Z=`two\nlines`',
+    ];
+    folder.write('.env.local', lines.join('\n'));
+    const values = "JSON.stringify([...'ABCDEFGHZ'].map((name) => process.env[name]))";
+    const next = `require(${JSON.stringify(require.resolve('@next/env'))}).loadEnvConfig('.')`;
+    const inWorker = evaluate('util/env/env-file', `(cadre.loadEnvFile('.'), ${values})`);
+    expect(inWorker).toBe(evaluate('util/env/env-file', `(${next}, ${values})`));
+    expect(JSON.parse(inWorker)).toContain('C:\\repo #1');
+  });
+
   test('are not loaded without Next.js', () => {
     folder.write('package.json', '{}');
     expect(load()).toBe(',,');

@@ -4,10 +4,10 @@
  */
 import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
+import type * as dotenv from 'dotenv';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 import { expandVariables, isNextProject, listNextEnvFiles } from './next-env';
-import { parseEnv } from './parse-env';
 import { readJsonFile, readTextFile } from '../files/text-file';
 
 export const RC_FILE = '.cadrerc';
@@ -65,9 +65,12 @@ export function loadEnvFile(folder: string): void {
   const expands = envFileOf(folder) === undefined;
   for (const file of listEnvFiles(folder).filter(existsSync)) {
     const variables = read(file, readVariables);
-    for (const [name, value = ''] of Object.entries(variables)) {
-      if (process.env[name] !== undefined) continue;
-      process.env[name] = expands ? expandVariables(value, variables) : value;
+    // As in Next.js, all values of a file are expanded before any of them is set.
+    const added = Object.entries(variables)
+      .filter(([name]) => process.env[name] === undefined)
+      .map(([name, value = '']) => [name, expands ? expandVariables(value, variables) : value] as const);
+    for (const [name, value] of added) {
+      process.env[name] = value;
       loaded.add(name);
     }
   }
@@ -118,7 +121,9 @@ export function withEnvFileHint(message: string): string {
 }
 
 function readVariables(file: string): NodeJS.Dict<string> {
-  return parseEnv(readTextFile(file));
+  // Next.js uses this parser too. That of Node differs between versions.
+  const { parse } = require('dotenv') as typeof dotenv;
+  return parse(readTextFile(file));
 }
 
 function read<Content>(file: string, reader: (file: string) => Content): Content {
