@@ -1,9 +1,8 @@
 /**
- * Finds AWS credentials and signs requests with them. Both libraries are loaded on first use, with `require`,
+ * Finds AWS credentials. The credential chain is loaded on first use, with `require`,
  * because Jest cannot run `import()` of compiled packages.
  */
 import type * as chain from '@aws-sdk/credential-provider-node';
-import type * as aws4fetch from 'aws4fetch';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Environment } from '../folders';
 
@@ -54,19 +53,4 @@ function describe({ name, message }: Error): string {
   return message.includes('from any providers')
     ? 'found no AWS credentials. Set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or run with an IAM role'
     : `cannot load the AWS credentials (${name}). Check them with \`aws sts get-caller-identity\``;
-}
-
-/** Returns a client that signs requests. It does not retry them. */
-export function awsSigner(
-  { accessKeyId, secretAccessKey, sessionToken }: AwsCredentials,
-  scope: { readonly service: string; readonly region: string },
-): aws4fetch.AwsClient {
-  const { AwsClient } = require('aws4fetch') as typeof aws4fetch;
-  return new AwsClient({
-    accessKeyId,
-    secretAccessKey,
-    ...omitUndefined({ sessionToken }),
-    ...scope,
-    retries: 0,
-  });
 }

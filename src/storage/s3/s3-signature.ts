@@ -1,4 +1,4 @@
-/** Signs requests to S3. `aws4fetch` signs with Web Crypto, which costs too much CPU for each record. */
+/** Signs requests to S3. */
 import { sign } from 'aws4';
 import type { AwsCredentials } from './aws-credentials';
 

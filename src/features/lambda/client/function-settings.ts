@@ -1,6 +1,7 @@
 /** Reads the settings of an AWS Lambda function, with AWS's standard credential chain. */
+import type * as aws4 from 'aws4';
 import { isRecord } from '../../../core/values/json';
-import { awsCredentials, awsSigner, lacksCredentials } from '../../../storage/s3/aws-credentials';
+import { type AwsCredentials, awsCredentials, lacksCredentials } from '../../../storage/s3/aws-credentials';
 
 export interface FunctionSettings {
   /** Time limit of an invocation in seconds. */
@@ -22,17 +23,22 @@ export async function readFunctionSettings(arn: string): Promise<FunctionSetting
     `https://lambda.${region}.amazonaws.com`;
   const url = `${endpoint.replace(/\/$/, '')}/2015-03-31/functions/${name}?Qualifier=${version}`;
   try {
-    const aws = awsSigner(typeof source === 'function' ? await source() : source, {
-      service: 'lambda',
-      region,
-    });
-    const response = await aws.fetch(url, { signal: AbortSignal.timeout(PATIENCE), redirect: 'error' });
+    const headers = signHeaders(new URL(url), region, typeof source === 'function' ? await source() : source);
+    const response = await fetch(url, { headers, signal: AbortSignal.timeout(PATIENCE), redirect: 'error' });
     if (response.ok) return settingsOf(await response.json());
     const type = response.headers.get('x-amzn-errortype')?.split(':')[0];
     return `AWS answers ${type ?? response.status}`;
   } catch (error) {
     return lacksCredentials(error) ? error.message : 'AWS Lambda cannot be reached';
   }
+}
+
+function signHeaders(url: URL, region: string, credentials: AwsCredentials): Record<string, string> {
+  const { sign } = require('aws4') as typeof aws4;
+  const request = { service: 'lambda', region, host: url.host, path: url.pathname + url.search };
+  // `fetch` sets the host itself.
+  const { Host: _host, ...headers } = sign(request, credentials).headers as Record<string, string>;
+  return headers;
 }
 
 function settingsOf(answer: unknown): FunctionSettings {
