@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { locatorOf } from '../../../../src/features/research/worker/documents/locator';
 import { optionalPackage } from '../../../../src/util/optional-package';
 import { blocksOfLines } from '../../../../src/features/research/worker/documents/pdf-layout';
-import { unpackedBytes } from '../../../../src/features/research/worker/documents/zip';
 import { runInWorkerThread } from '../../../../src/features/research/worker/worker-thread-pool';
 import { removeTemporaryFolders, temporaryFolder } from './temporary-folder';
 
@@ -137,14 +136,6 @@ describe('a DOCX file', () => {
       ['other.docx', expect.stringMatching(/is damaged|contains no text/)],
       ['text.docx', 'is not a DOCX file'],
     ]);
-  });
-
-  it('reports its unpacked size before it is unpacked', () => {
-    const bytes = Buffer.from(bytesOf('minutes.docx'));
-    const at = bytes.indexOf('PK\u0001\u0002');
-    bytes.writeUInt32LE(0xf0000000, at + 24);
-    expect(unpackedBytes(bytes)).toBeGreaterThan(0xf0000000);
-    expect(unpackedBytes(Buffer.from('PK'))).toBeUndefined();
   });
 
   it('that unpacks to a very large size is mentioned in a note', async () => {

@@ -2,7 +2,7 @@ import { oneLine } from '../../../../core/text/one-line';
 import { readHtml } from './html';
 import { optionalPackage } from '../../../../util/optional-package';
 import type { ReadDocument } from './document';
-import { unpackedBytes } from './zip';
+import { listZipEntries } from '../../../../util/files/office/office-parts';
 
 /** Maximum unpacked size, so that a small archive cannot exhaust the memory. */
 const UNPACKED_MAXIMUM_BYTES = 256 * 1024 * 1024;
@@ -15,7 +15,7 @@ const PARAGRAPH = /<(?:p|h[1-6]|li|tr)\b/g;
  * headings, list items and table rows, without empty ones.
  */
 export async function readDocx(bytes: Buffer): Promise<ReadDocument> {
-  const unpacked = unpackedBytes(bytes);
+  const unpacked = listZipEntries(bytes)?.reduce((sum, { originalSize }) => sum + originalSize, 0);
   if (unpacked === undefined) return { kind: 'skipped', problem: 'is not a DOCX file' };
   if (unpacked > UNPACKED_MAXIMUM_BYTES) return { kind: 'skipped', problem: 'unpacks to more than 256 MB' };
   const found = await optionalPackage('mammoth', () => import('mammoth'));
