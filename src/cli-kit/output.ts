@@ -3,6 +3,7 @@
  * terminal, in CI and in a README.
  */
 import { styleText } from 'node:util';
+import type stringWidth from 'string-width';
 import { isRecord } from '../core/values/json';
 import { escapeBidi } from '../core/text/escape-bidi';
 
@@ -69,16 +70,18 @@ export class Output {
   }
 }
 
-/** Aligns rows in columns. The last column is not padded. */
+/** Aligns rows in columns, also with wide characters and styles. The last column is not padded. */
 export function table(rows: readonly (readonly string[])[]): string[] {
+  const measure = require('string-width') as typeof stringWidth;
   const shown = rows.map((row) => row.map(escapeBidi));
   const widths: number[] = [];
   for (const row of shown) {
-    for (const [column, text] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, text.length);
+    for (const [column, text] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, measure(text));
   }
+  const pad = (text: string, column: number): string => text + ' '.repeat((widths[column] ?? 0) - measure(text));
   return shown.map((row) =>
     row
-      .map((text, column) => (column === row.length - 1 ? text : text.padEnd(widths[column] ?? 0)))
+      .map((text, column) => (column === row.length - 1 ? text : pad(text, column)))
       .join('  ')
       .trimEnd(),
   );

@@ -2,14 +2,13 @@
 import { countOf } from '../../../core/text/count-of';
 import type {
   LeftRun,
-  PreviewWithEffects,
   RunToUndo,
   RunUndoStatus,
   SelectedRun,
   SelectionUndoPreview,
   SelectionUndoReport,
 } from '../core/selection-undo';
-import { countRows, formatEffectTable } from './effect-rows';
+import { countRows } from './effect-rows';
 import { formatForks, formatItem, formatStaying } from './preview';
 import { displayMessage } from '../../../core/naming/display-names';
 
@@ -33,11 +32,11 @@ const STATUS: Readonly<Record<SelectionUndoReport['status'], string>> = {
 /** Maximum number of runs or warnings of one kind in a list of a preview. */
 const LINES_SHOWN = 20;
 
-/** The totals and the warnings come last, next to the command. A stored preview has no `effects`. */
+/** The totals and the warnings come last, next to the command. */
 export function formatSelectionPreview(
-  preview: SelectionUndoPreview & Partial<Pick<PreviewWithEffects, 'effects'>>,
+  preview: SelectionUndoPreview,
 ): string[] {
-  const { runs, undoes, left, effects = [] } = preview;
+  const { runs, undoes, left } = preview;
   if (runs.length + left.length === 0)
     return ['No task, turn or batch matches the selection.', ...formatWarnings(preview)];
   const kinds = (['task', 'turn', 'batch'] as const).flatMap((kind) => {
@@ -45,7 +44,6 @@ export function formatSelectionPreview(
     return length === 0 ? [] : countOf(length, kind, kind === 'batch' ? 'batches' : undefined);
   });
   return [
-    ...formatEffectTable(effects),
     ...section(
       `The undo takes back ${kinds.join(', ')}, newest first:`,
       limitLines(runs.map((run) => `${formatRun(run)}: ${formatEffectCount(run)}`)),

@@ -1,5 +1,5 @@
 import { type EffectRow, effectId, parseEffectId } from '../../../../src/features/undo/core/effect-rows';
-import { formatEffectTable } from '../../../../src/features/undo/format/effect-rows';
+import { formatEffectTable } from '../../../../src/features/undo/cli/effect-table';
 
 const row: EffectRow = { id: '', run: 'turn', time: 0, tool: 'refund', outcome: 'undone' };
 
@@ -20,6 +20,16 @@ test('control characters in any cell stay text', () => {
   const lines = formatEffectTable([{ ...row, user: text, tool: text, input: { [text]: text } }]);
   expect(lines.join('')).not.toMatch(/[\p{Cc}\u202e]/u);
   expect(lines[2]).toContain('\\u001b[31m');
+});
+
+test('the columns stay aligned after wide characters and combining accents', () => {
+  const [, ...lines] = formatEffectTable(['山田太郎', 'Zoe\u0308', '🙂'].map((user) => ({ ...row, user })));
+  expect(lines.map((line) => /(?<=RUN +|turn +)\S.*(?=TOOL|refund)/.exec(line)?.[0])).toEqual([
+    'OWNER     ',
+    '山田太郎  ',
+    'Zoe\u0308       ',
+    '🙂        ',
+  ]);
 });
 
 test('the id of a row starts with a word, and is read without letter case', () => {
