@@ -78,7 +78,8 @@ export function table(rows: readonly (readonly string[])[]): string[] {
   for (const row of shown) {
     for (const [column, text] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, measure(text));
   }
-  const pad = (text: string, column: number): string => text + ' '.repeat((widths[column] ?? 0) - measure(text));
+  const pad = (text: string, column: number): string =>
+    text + ' '.repeat((widths[column] ?? 0) - measure(text));
   return shown.map((row) =>
     row
       .map((text, column) => (column === row.length - 1 ? text : pad(text, column)))

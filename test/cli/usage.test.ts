@@ -38,7 +38,7 @@ describe('an invalid command exits with 2 before anything starts:', () => {
     [
       'a plan in an old encoding',
       ['run', 'q', '--plan', 'old.json'],
-      /expected a text in UTF-8, but this seems to be Windows-1252/,
+      /old\.json.* is not valid UTF-8 in line 1: save it as UTF-8/,
     ],
     ['a bad id', ['run', 'q', '--id', 'a b', '--plan', 'good.json'], /Expected `id`/],
     ['a bad cadre', ['list', '--cadre', 'Not A Name'], /cadre name/],

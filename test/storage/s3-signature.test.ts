@@ -41,29 +41,34 @@ test.each([
   },
 );
 
-test.each(['3', '$LATEST'])('the request for version %s of a function is signed as by aws4fetch', async (version) => {
-  const sessionToken = 'a+b/c=';
-  jest.replaceProperty(process, 'env', {
-    AWS_ACCESS_KEY_ID: KEYS.accessKeyId,
-    AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey,
-    AWS_SESSION_TOKEN: sessionToken,
-  });
-  const sent = jest.spyOn(globalThis, 'fetch').mockResolvedValue(Response.json({ Configuration: { Timeout: 9 } }));
-  try {
-    const settings = await readFunctionSettings(`arn:aws:lambda:${region}:1:function:shop:${version}`);
-    expect(settings).toMatchObject({ timeout: 9 });
-    const [url, { headers: given } = {}] = sent.mock.calls[0] ?? [];
-    const headers = Object.fromEntries(new Headers(given));
-    const signer = new AwsV4Signer({
-      ...KEYS,
-      sessionToken,
-      url: url as string,
-      region,
-      datetime: headers['x-amz-date'],
-      service: 'lambda',
+test.each(['3', '$LATEST'])(
+  'the request for version %s of a function is signed as by aws4fetch',
+  async (version) => {
+    const sessionToken = 'a+b/c=';
+    jest.replaceProperty(process, 'env', {
+      AWS_ACCESS_KEY_ID: KEYS.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey,
+      AWS_SESSION_TOKEN: sessionToken,
     });
-    expect(headers).toEqual(Object.fromEntries((await signer.sign()).headers));
-  } finally {
-    jest.restoreAllMocks();
-  }
-});
+    const sent = jest
+      .spyOn(globalThis, 'fetch')
+      .mockResolvedValue(Response.json({ Configuration: { Timeout: 9 } }));
+    try {
+      const settings = await readFunctionSettings(`arn:aws:lambda:${region}:1:function:shop:${version}`);
+      expect(settings).toMatchObject({ timeout: 9 });
+      const [url, { headers: given } = {}] = sent.mock.calls[0] ?? [];
+      const headers = Object.fromEntries(new Headers(given));
+      const signer = new AwsV4Signer({
+        ...KEYS,
+        sessionToken,
+        url: url as string,
+        region,
+        datetime: headers['x-amz-date'] ?? '',
+        service: 'lambda',
+      });
+      expect(headers).toEqual(Object.fromEntries((await signer.sign()).headers));
+    } finally {
+      jest.restoreAllMocks();
+    }
+  },
+);

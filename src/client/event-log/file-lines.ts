@@ -1,6 +1,7 @@
 /** Reads a text file line by line. Only the current line is held in memory. */
+import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
-import { toUtf8 } from '../../util/files/text-file';
+import { toUtf8 } from '../../util/files/decode-text';
 
 export interface FileLine {
   /** Line number, from 1. */
@@ -39,14 +40,9 @@ export async function* fileLines(path: string): AsyncGenerator<FileLine> {
 }
 
 const CARRIAGE_RETURN = 0x0d;
-const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 function lineOf(number: number, parts: readonly Buffer[], ended: boolean): FileLine {
   const line = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
   const bytes = line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line;
-  try {
-    return { number, text: strict.decode(bytes), ended };
-  } catch {
-    return { number, text: bytes.toString('utf8'), ended, garbled: true };
-  }
+  return { number, text: bytes.toString(), ended, ...(!isUtf8(bytes) && { garbled: true }) };
 }

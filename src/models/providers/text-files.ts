@@ -4,11 +4,14 @@ import type {
   LanguageModelV3FilePart,
   LanguageModelV3TextPart,
 } from '@ai-sdk/provider';
-import { decodeText } from '../../util/files/text-file';
+import { UTF_8, decodeText } from '../../util/files/decode-text';
+import { wording } from '../../util/wording';
 import type { ModelFacts } from '../model-facts';
 
 /** Providers that take `text/*` in UTF-8. */
 const TAKES_TEXT = /^(amazon-bedrock|bedrock|compatible|google|llamacpp|lmstudio|ollama|openrouter|vllm)\b/;
+
+const TEXT_TYPE = /^(text\/|application\/(json|xml)\b)/;
 
 /** Returns undefined for text and for types that no model reads. */
 export function inputKindOf(mediaType: string): NonNullable<ModelFacts['inputs']>[number] | undefined {
@@ -17,7 +20,10 @@ export function inputKindOf(mediaType: string): NonNullable<ModelFacts['inputs']
   return (['image', 'audio', 'video'] as const).find((kind) => mediaType.startsWith(kind));
 }
 
-/** `provider`: that of the AI SDK's model. The content of a file decides whether it is text. */
+/**
+ * `provider`: that of the AI SDK's model. The content of a file decides whether it is text. A text that
+ * cannot be decoded becomes a note, because a failure would repeat in each later turn of a chat.
+ */
 export function withTextFiles(
   params: LanguageModelV3CallOptions,
   provider: string,
@@ -39,12 +45,21 @@ function asText(
 ): LanguageModelV3TextPart | undefined {
   if (inputKindOf(mediaType) !== undefined || !(typeof data === 'string' || ArrayBuffer.isView(data)))
     return undefined;
-  const decoded = decodeText(typeof data === 'string' ? Buffer.from(data, 'base64') : data);
-  if (decoded.kind === 'binary') return undefined;
+  const bytes = typeof data === 'string' ? Buffer.from(data, 'base64') : data;
+  const decoded = decodeText(bytes, { contentType: mediaType });
+  const makePart = (text: string): LanguageModelV3TextPart => ({
+    type: 'text',
+    text,
+    ...(providerOptions && { providerOptions }),
+  });
+  if (decoded.kind === 'binary' && !TEXT_TYPE.test(mediaType)) return undefined;
+  if (decoded.kind !== 'text') {
+    const note = `[The file ${JSON.stringify(filename)} ${decoded.problem}, so you cannot read it. Ask for a copy that is saved as UTF-8.]`;
+    return makePart(wording(note, { undecodable: filename }));
+  }
   const isTaken = TAKES_TEXT.test(provider)
     ? mediaType.startsWith('text/')
     : provider.includes('anthropic') && mediaType === 'text/plain';
-  if (isTaken && decoded.encoding === 'UTF-8' && decoded.text !== '') return undefined;
-  const text = `<file name=${JSON.stringify(filename)}>\n${decoded.text}\n</file>`;
-  return { type: 'text', text, ...(providerOptions && { providerOptions }) };
+  if (isTaken && decoded.encoding === UTF_8 && decoded.text !== '') return undefined;
+  return makePart(`<file name=${JSON.stringify(filename)}>\n${decoded.text}\n</file>`);
 }

@@ -4,7 +4,7 @@ import { oneLine } from '../../core/text/one-line';
 import type { StoredFile } from '../../core/values/stored-file';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { readOfficeText } from '../../util/files/office/office-text';
-import { decodeText } from '../../util/files/text-file';
+import { decodeBytes } from '../../util/files/decode-text';
 import { modelOf, namedModelOf } from '../agent-model';
 import { type ModelFacts, modelFacts } from '../model-facts';
 import { inputKindOf } from '../providers/text-files';
@@ -39,9 +39,10 @@ export async function refuseUnreadable(
       return refuseFile(file, `cannot be read. ${(error as Error).message}`);
     }
     const kind = inputKindOf(file.mediaType);
+    // The model gets a note in place of a text in an unknown encoding.
     const isReadable =
       kind === undefined
-        ? decodeText(content).kind === 'text'
+        ? decodeBytes(content).kind !== 'binary'
         : inputs.includes(kind) && (kind !== 'image' || IMAGE_TYPES.test(file.mediaType));
     if (isReadable) continue;
     const expected = ['text', ...inputs.map((one) => NAMES[one]), 'XLSX', 'DOCX'].join(', ');

@@ -1,12 +1,11 @@
 /** A tool that lets a model read web pages, with limits on the addresses that it can reach. */
 import { isIP } from 'node:net';
-import { TextDecoder } from 'node:util';
 import type { Duration } from '@temporalio/common';
 import type * as zod from 'zod';
 import { durationMs } from '../../activities/definition/policy-fields';
 import { fieldError } from '../../core/errors/failures';
 import { isRecord, shownJson } from '../../core/values/json';
-import { decodeLabelled } from '../../util/files/text-file';
+import { decodeBytes } from '../../util/files/decode-text';
 import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import type { ModelTool } from './model-tools';
 import {
@@ -19,7 +18,7 @@ import {
 import { hostOf } from '../../util/pinned-request';
 import { ModelVisibleError } from './model-visible-error';
 import { markBuiltIn } from '../../activities/definition/built-in-mark';
-import { fixedWording } from '../../util/wording';
+import { fixedWording, wording } from '../../util/wording';
 
 /** Options of {@link fetchTool}. All are optional. */
 export interface FetchToolOptions {
@@ -144,21 +143,17 @@ function fetched({ url, status, headers, body, cut }: CheckedResponse): Fetched 
   if (body.length > 0 && !TEXT.test(type)) {
     throw new ModelVisibleError(`The response is not text, but ${shownJson(type)}`);
   }
-  return { url: url.href, status, type, text: decoded(type, body), cut };
+  const decoded = decodeBytes(body, { contentType: type, isCut: cut });
+  if (decoded.kind !== 'text') {
+    const message = `The response of ${url.href} (status ${status}) ${decoded.problem}, so it cannot be read. Use another source`;
+    throw new ModelVisibleError(wording(message, { undecodable: url.href, status }));
+  }
+  return { url: url.href, status, type, text: decoded.text.replace(/^\ufeff/, ''), cut };
 }
 
 /** Content types of text. A missing type counts as text. */
 const TEXT =
   /^\s*($|text\/|application\/(json|xml|javascript|ecmascript|x-ndjson|yaml)\b|[\w.-]+\/[\w.-]+\+(json|xml|yaml)\b)/i;
-
-function decoded(type: string, body: Buffer): string {
-  const label = /charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1] ?? 'utf-8';
-  try {
-    return decodeLabelled(body, label);
-  } catch {
-    return new TextDecoder().decode(body);
-  }
-}
 
 function rulesOf(options: FetchToolOptions): Rules {
   const unknown = Object.keys(options).find((field) => !FIELDS.some((known) => known === field));

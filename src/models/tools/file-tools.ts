@@ -2,10 +2,9 @@
  * Tools that let a model read, list and write the files of one folder. `inside-root.ts` keeps them inside the
  * folder.
  */
-import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { type BigIntStats, constants, lstatSync, renameSync } from 'node:fs';
-import { type FileHandle, lstat, mkdir, open, readdir, rm } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join, normalize, posix, relative, sep } from 'node:path';
 import type * as zod from 'zod';
 import { byCodeUnit } from '../../core/values/by-code-unit';
@@ -13,8 +12,9 @@ import { codeOf } from '../../core/errors/error-code';
 import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { warnOnce } from '../../util/warn-of-options';
 import { fieldError } from '../../core/errors/failures';
-import { shownJson, utf8Bytes } from '../../core/values/json';
-import { decodeText } from '../../util/files/text-file';
+import { shownJson } from '../../core/values/json';
+import { checkEncoding } from '../../util/files/decode-text';
+import { encodeFile, readTextPart, refuseUndecodable } from './file-text';
 import type { ModelTool } from './model-tools';
 import {
   type ResolvedPath,
@@ -39,6 +39,11 @@ export interface FileToolOptions {
   readonly write?: boolean;
   /** Maximum number of bytes that one call reads or writes: 1 byte to 16 MiB. Default 64 KiB. */
   readonly maxBytes?: number;
+  /**
+   * Encoding in which the tools write, and read files without a byte-order mark, such as `windows-1252`. Default UTF-8.
+   * The tools neither read nor replace a file in another encoding.
+   */
+  readonly encoding?: string;
 }
 
 export interface ReadFileInput {
@@ -71,7 +76,7 @@ export interface FileTools {
 export interface WritingFileTools extends FileTools {
   /**
    * Replaces the whole file and creates missing folders. Returns `{ bytes }`. Fails if the file has changed
-   * since the model read it.
+   * since the model read it, or cannot be decoded.
    */
   readonly writeFile: ModelTool<WriteFileInput>;
 }
@@ -93,26 +98,38 @@ const ENTRIES_MAXIMUM = 1000;
 export function fileTools(options: FileToolOptions & { readonly write: true }): WritingFileTools;
 export function fileTools(options: FileToolOptions): FileTools;
 export function fileTools(options: FileToolOptions): FileTools {
-  refuseUnknownOptions('fileTools', options, { root: true, include: true, write: true, maxBytes: true });
-  const { root, write = false, maxBytes = 64 * KIBIBYTE } = options;
+  refuseUnknownOptions('fileTools', options, {
+    root: true,
+    include: true,
+    write: true,
+    maxBytes: true,
+    encoding: true,
+  });
+  const { root, write = false, maxBytes = 64 * KIBIBYTE, encoding } = options;
   check(typeof root === 'string' && root.trim() !== '', 'root', 'the path of a folder', root);
   check(typeof write === 'boolean', 'write', 'true or false', write);
   const fits = Number.isInteger(maxBytes) && maxBytes >= 1 && maxBytes <= BYTES_MAXIMUM;
   check(fits, 'maxBytes', `a whole number from 1 to ${BYTES_MAXIMUM}`, maxBytes);
+  checkEncoding('ConfigInvalid', '`encoding` of fileTools', encoding);
   const include = readInclude('ConfigInvalid', 'fileTools', options.include);
   const reading: FileTools = {
-    readFile: markBuiltIn(readTool(root, include, maxBytes), 'readFile', options),
+    readFile: markBuiltIn(readTool(root, include, maxBytes, encoding), 'readFile', options),
     listFiles: markBuiltIn(listTool(root, include), 'listFiles', options),
   };
   if (!write) return reading;
   const writing: WritingFileTools = {
     ...reading,
-    writeFile: markBuiltIn(writeTool(root, include, maxBytes), 'writeFile', options),
+    writeFile: markBuiltIn(writeTool(root, include, maxBytes, encoding), 'writeFile', options),
   };
   return writing;
 }
 
-function readTool(root: string, include: readonly string[], maxBytes: number): ModelTool<ReadFileInput> {
+function readTool(
+  root: string,
+  include: readonly string[],
+  maxBytes: number,
+  encoding?: string,
+): ModelTool<ReadFileInput> {
   const z = schemas();
   return {
     description: fixedWording(
@@ -130,8 +147,7 @@ function readTool(root: string, include: readonly string[], maxBytes: number): M
         const status = await handle.stat({ bigint: true });
         if (!status.isFile()) throw new ModelVisibleError(`${shownJson(path)} is not a file`);
         const size = Number(status.size);
-        const part = textOf(await readAt(handle, from, maxBytes), from, size);
-        if (part === undefined) throw new ModelVisibleError(`${shownJson(path)} is not a text file`);
+        const part = await readTextPart({ handle, path, size, encoding }, from, maxBytes);
         files?.set(normalize(path), versionOf(status));
         const { text, ...more } = part;
         return { text, bytes: size, ...more };
@@ -165,7 +181,12 @@ function listTool(root: string, include: readonly string[]): ModelTool<ListFiles
   };
 }
 
-function writeTool(root: string, include: readonly string[], maxBytes: number): ModelTool<WriteFileInput> {
+function writeTool(
+  root: string,
+  include: readonly string[],
+  maxBytes: number,
+  encoding?: string,
+): ModelTool<WriteFileInput> {
   const z = schemas();
   return {
     description: fixedWording(
@@ -177,7 +198,8 @@ function writeTool(root: string, include: readonly string[], maxBytes: number): 
     repeatable: true,
     trusted: true,
     run: async ({ path, text }, { files }) => {
-      const bytes = utf8Bytes(text);
+      const content = encodeFile(path, text, encoding);
+      const bytes = content.length;
       if (bytes > maxBytes) {
         throw new ModelVisibleError(`The text is too long: it has ${bytes} bytes, ${maxBytes} are allowed`);
       }
@@ -187,7 +209,7 @@ function writeTool(root: string, include: readonly string[], maxBytes: number): 
       if (real === top) throw new ModelVisibleError(`${shownJson(path)} is a folder`);
       await makeFolder(top, { real: dirname(real), path });
       const known = files?.get(normalize(path));
-      const written = await replaceFile(top, { real, path }, text, known);
+      const written = await replaceFile(top, { real, path }, content, { known, encoding });
       files?.set(normalize(path), written);
       return { bytes };
     },
@@ -215,75 +237,6 @@ function refuseSecret(
   throw new ModelVisibleError(
     wording(`${shownJson(path)} is withheld, because it may have secrets`, { withheld: path }),
   );
-}
-
-async function readAt(handle: FileHandle, from: number, maximum: number): Promise<Buffer> {
-  const buffer = Buffer.alloc(maximum);
-  let length = 0;
-  while (length < maximum) {
-    const { bytesRead } = await handle.read(buffer, length, maximum - length, from + length);
-    if (bytesRead === 0) break;
-    length += bytesRead;
-  }
-  return buffer.subarray(0, length);
-}
-
-interface Part {
-  readonly text: string;
-  readonly next?: number;
-  readonly encoding?: string;
-}
-
-/** Decodes the bytes that were read from position `from`. Returns undefined if they are not text. */
-function textOf(read: Buffer, from: number, size: number): Part | undefined {
-  const { bytes, next } = wholeCharacters(read, from, size);
-  if (isUtf8(bytes) && !bytes.includes(0)) return { text: bytes.toString('utf8'), ...next };
-  const lines = wholeLines(read, from, size);
-  const decoded = decodeText(lines.bytes);
-  if (decoded.kind === 'binary') return undefined;
-  const { text, encoding } = decoded;
-  return { text, ...lines.next, ...(encoding === 'UTF-8' ? {} : { encoding }) };
-}
-
-/**
- * Returns the bytes up to the last line end. In most encodings, this is the only place that is certain not to
- * split a character.
- */
-function wholeLines(read: Buffer, from: number, size: number): ReturnType<typeof wholeCharacters> {
-  if (read.length === 0 || from + read.length >= size) return { bytes: read };
-  const end = read.lastIndexOf(0x0a) + 1 || read.length;
-  // A line end in UTF-16 has two bytes.
-  const bytes = read.subarray(0, read.includes(0) ? end + (end % 2) : end);
-  return { bytes, next: { next: from + bytes.length } };
-}
-
-/** Returns the bytes without an incomplete character at the end, which the next call reads. */
-function wholeCharacters(
-  read: Buffer,
-  from: number,
-  size: number,
-): { readonly bytes: Buffer; readonly next?: { readonly next: number } } {
-  if (read.length === 0 || from + read.length >= size) return { bytes: read };
-  const bytes = read.subarray(0, read.length - cutAtEnd(read));
-  return { bytes, next: { next: from + bytes.length } };
-}
-
-/**
- * Returns the number of bytes at the end that belong to an incomplete UTF-8 character. Returns 0 if no other
- * bytes would be left.
- */
-function cutAtEnd(bytes: Buffer): number {
-  for (let back = 1; back <= Math.min(3, bytes.length - 1); back += 1) {
-    const byte = bytes[bytes.length - back] ?? 0;
-    if (byte < 0x80) return 0;
-    if (byte >= 0xc0) return back < lengthOfCharacter(byte) ? back : 0;
-  }
-  return 0;
-}
-
-function lengthOfCharacter(first: number): number {
-  if (first >= 0xf0) return 4;
-  return first >= 0xe0 ? 3 : 2;
 }
 
 /** Describes an entry of a folder. Links are not followed here, but checked when they are opened. */
@@ -314,21 +267,22 @@ async function makeFolder(top: string, { real, path }: ResolvedPath): Promise<vo
 async function replaceFile(
   top: string,
   { real, path }: ResolvedPath,
-  text: string,
-  known: string | undefined,
+  content: Buffer,
+  { known, encoding }: { readonly known: string | undefined; readonly encoding: string | undefined },
 ): Promise<string> {
   const folder = { real: dirname(real), path };
   return withFolder(top, folder, async (anchor) => {
     const target = join(anchor, basename(real));
     const before = await lstat(target).catch(ifMissing);
     if (before?.isFile() === false) throw new ModelVisibleError(`${shownJson(path)} is not a file`);
+    if (before !== undefined) await refuseUndecodable(target, path, encoding);
     const name = `.${randomUUID()}.tmp`;
     const temporary = join(anchor, name);
     const handle = await open(temporary, NEW_FILE);
     try {
       await checkOpened(top, { handle, real: join(folder.real, name), path });
       if (before !== undefined) await handle.chmod(before.mode & 0o777);
-      await handle.writeFile(text);
+      await handle.writeFile(content);
       await handle.sync();
       const written = versionOf(await handle.stat({ bigint: true }));
       // Check and rename synchronously, so that no other agent of this process can write in between.

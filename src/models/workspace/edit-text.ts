@@ -1,8 +1,10 @@
 /** Changes a text file, and keeps its encoding and its line ends. Models write line ends as LF. */
+import { isAscii } from 'node:buffer';
 import { CadreError } from '../../core/errors/failures';
-import type { EncodedText } from '../../util/files/encoded-text';
+import { type Decoded, decodeBytes, encodeText } from '../../util/files/decode-text';
 import { ENTRY_MAXIMUM_BYTES } from '../../storage/folder/entries';
 import { Pauses } from '../../util/pauses';
+import { wording } from '../../util/wording';
 
 export interface Edit {
   readonly path: string;
@@ -14,6 +16,7 @@ export interface Edit {
 const CHUNK_LENGTH = 64 * 1024;
 const MATCHES_PER_PAUSE = 4096;
 const BYTE_ORDER_MARK = '\ufeff';
+const TO_UTF_8 = 'To change to UTF-8, remove the file and write it again';
 
 /** Yields each line without the separator. An array of all lines could take many times the size of the file. */
 export function* splitLines(text: string): Generator<string> {
@@ -24,19 +27,19 @@ export function* splitLines(text: string): Generator<string> {
 }
 
 /** Returns `text` in the format of the file that it replaces. Throws InputInvalid. */
-export function rewriteText(file: EncodedText, text: string): Buffer {
+export function rewriteText(file: Decoded, text: string): Buffer {
   const lacksMark = file.text.startsWith(BYTE_ORDER_MARK) && !text.startsWith(BYTE_ORDER_MARK);
-  return file.encode(
-    fitLineEnds(lacksMark ? BYTE_ORDER_MARK + text : text, file.text, findLineEnd(file.text)),
-  );
+  const fitted = fitLineEnds(lacksMark ? BYTE_ORDER_MARK + text : text, file.text, findLineEnd(file.text));
+  return requireDeclared(requireEncoded(fitted, file.encoding), file.encoding);
 }
 
 /** Returns `content` after the edit. Checks the size before it builds the result. Throws InputInvalid and InputTooLarge. */
 export async function editText(
-  { text, encoding, encode }: EncodedText,
+  { text, encoding }: Decoded,
   content: Uint8Array,
   { path, old, new: replacement, all }: Edit,
 ): Promise<Buffer> {
+  const encode = (part: string): Buffer => requireEncoded(part, encoding);
   if (!encode(text).equals(content))
     throw new CadreError(
       'InputInvalid',
@@ -77,7 +80,25 @@ export async function editText(
     chunk = '';
     await pauses.pause();
   }
-  return Buffer.concat([...chunks, encode(chunk + text.slice(done))]);
+  return requireDeclared(Buffer.concat([...chunks, encode(chunk + text.slice(done))]), encoding);
+}
+
+function requireEncoded(text: string, encoding: string): Buffer {
+  const content = encodeText(text, encoding);
+  if (!('lacks' in content)) return content;
+  throw new CadreError(
+    'InputInvalid',
+    `The file is in ${encoding}, in which ${JSON.stringify(content.lacks)} cannot be written. Use another character or an escape sequence. ${TO_UTF_8}`,
+  );
+}
+
+/** Refuses a change of the declaration that states a file's encoding, because the file would become unreadable. */
+function requireDeclared(content: Buffer, encoding: string): Buffer {
+  if (encoding.startsWith('UTF-') || isAscii(content)) return content;
+  const decoded = decodeBytes(content);
+  if (decoded.kind === 'text' && decoded.encoding === encoding) return content;
+  const message = `The file is in ${encoding}, so it must keep declaring that encoding. ${TO_UTF_8}`;
+  throw new CadreError('InputInvalid', wording(message, { declared: encoding }));
 }
 
 /** Yields the ranges of `wanted` in `text`. Its line ends match those of any kind. */

@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { CadreError } from '../../core/errors/failures';
 import { truncate } from '../../core/text/one-line';
-import { type EncodedText, openText } from '../../util/files/encoded-text';
+import { type Decoded, UTF_8, decodeBytes } from '../../util/files/decode-text';
+import { firstFew } from '../../util/first-few';
 import { type Entry, checkPath } from '../../storage/folder/entries';
 import { findFile, followLinks } from '../../storage/folder/open-folder';
 import { sortByPack } from '../../storage/folder/packs';
@@ -60,14 +61,14 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       for (const one of splitLines(text)) {
         lines += 1;
         if (lines < line || shown.length === LINES_MAXIMUM || length > TEXT_MAXIMUM_LENGTH) continue;
-        shown.push(formatLine(one, LINE_MAXIMUM_LENGTH));
+        shown.push(truncate(one, LINE_MAXIMUM_LENGTH));
         length += (shown.at(-1) as string).length;
       }
       if (line > lines) throw refusal(`${path} has only ${lines} lines`);
       const next = line + shown.length;
       if (next <= lines)
         shown.push(wording(`[The file has ${lines} lines. Continue at line ${next}.]`, { lines, next }));
-      if (encoding !== 'UTF-8')
+      if (encoding !== UTF_8)
         shown.push(
           wording(`[Read as ${encoding}. edit_file and write_file keep this encoding.]`, { encoding }),
         );
@@ -81,7 +82,8 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
     rights: CHANGES,
     async run({ path, content }, version) {
       const found = await findPath(version, path);
-      const old = version.entries.has(found) && openText(await version.read(findFile(version, found)));
+      const old =
+        version.entries.has(found) && requireText(path, await version.read(findFile(version, found)));
       return {
         version: await writeFile(version, found, old ? rewriteText(old, content) : Buffer.from(content)),
         text: wording(`Wrote ${path}`, { wrote: path }),
@@ -149,15 +151,18 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       );
       const searched = files.filter(([, { size }]) => size <= SEARCHED_MAXIMUM_BYTES);
       const [wanted, found, pauses] = [text.toLowerCase(), [] as string[], new Pauses()];
+      const undecodable: string[] = [];
       let hasBinary = false;
       for (const [file, entry] of sortByPack(searched, ([, one]) => one)) {
-        const content = openText(await version.read(entry))?.text;
-        hasBinary ||= content === undefined;
+        const decoded = decodeBytes(await version.read(entry));
+        const content = decoded.kind === 'text' ? decoded.text : undefined;
+        hasBinary ||= decoded.kind === 'binary';
+        if (decoded.kind === 'invalid') undecodable.push(file);
         let number = 0;
         for (const line of content?.toLowerCase().includes(wanted) ? splitLines(content) : []) {
           number += 1;
           if (line.toLowerCase().includes(wanted))
-            found.push(`${file}:${number}: ${formatLine(line.trimEnd(), 300)}`);
+            found.push(`${file}:${number}: ${truncate(line.trimEnd(), 300)}`);
           if (found.length > RESULTS_MAXIMUM) break;
         }
         if (found.length > RESULTS_MAXIMUM) break;
@@ -173,6 +178,10 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
             outcome: 'noLines',
             hasBinary,
           }),
+        );
+      if (undecodable.length > 0)
+        found.push(
+          wording(`[Not searched, because they are not UTF-8: ${firstFew(undecodable)}]`, { undecodable }),
         );
       if (searched.length < files.length)
         found.push(wording('[Files over 4 MiB were not searched.]', { outcome: 'largeFiles' }));
@@ -214,15 +223,12 @@ async function listBelow(version: FolderVersion, given: string): Promise<[string
   return [...version.entries].filter(isBelow).sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
-function requireText(path: string, content: Uint8Array): EncodedText {
-  const file = openText(content);
-  if (file === undefined) throw refusal(`${path} is not a text file`);
-  return file;
-}
-
-/** Providers refuse lone surrogates, which represent invalid bytes. */
-function formatLine(line: string, maximum: number): string {
-  return truncate(line, maximum).replace(/\p{Surrogate}/gu, '\ufffd');
+function requireText(path: string, content: Uint8Array): Decoded {
+  const decoded = decodeBytes(content);
+  if (decoded.kind === 'text') return decoded;
+  if (decoded.kind === 'binary') throw refusal(`${path} is not a text file`);
+  const message = `${path} ${decoded.problem}, so it is neither read nor changed. Ask the user to save it as UTF-8`;
+  throw refusal(wording(message, { undecodable: path }));
 }
 
 function writeFile(version: FolderVersion, path: string, content: Buffer): Promise<FolderVersion> {

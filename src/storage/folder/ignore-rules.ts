@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import ignore from 'ignore';
 import { isInGit, parentOf } from './entries';
-import { decodeText } from '../../util/files/text-file';
+import { decodeText } from '../../util/files/decode-text';
 import { CadreError } from '../../core/errors/failures';
 
 /** Stored data, so only add fields. */
@@ -92,7 +92,8 @@ export class IgnoreRules {
     if (!lstatSync(file, { throwIfNoEntry: false })?.isFile()) return;
     const decoded = decodeText(readFileSync(file));
     // Skipping the file would upload the files that it lists.
-    if (decoded.kind === 'binary') throw new CadreError('InputInvalid', `Expected ${file} to be a text`);
+    if (decoded.kind !== 'text')
+      throw new CadreError('InputInvalid', `${file} ${decoded.problem}: save it as UTF-8`);
     const lines = decoded.text.split('\n');
     const patterns = lines.filter((line) => line.trim() !== '' && !line.startsWith('#'));
     this.addPatterns(patterns.map((pattern) => moveToTop(pattern, folder)));

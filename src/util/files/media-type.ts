@@ -1,5 +1,5 @@
 import { extname } from 'node:path';
-import { openText } from './encoded-text';
+import { decodeBytes } from './decode-text';
 import { findOfficeFormat } from './office/office-parts';
 
 /** The first bytes of the formats that models read, as Latin-1 text. */
@@ -44,5 +44,7 @@ export function mediaTypeOf(content: Buffer, name: string, declared: string): st
   if (isUnknown) return BY_EXTENSION[findOfficeFormat(content) ?? ''] ?? UNKNOWN;
   // Browsers derive the type from the name, so they declare TypeScript as video/mp2t.
   const isMedia = /^(audio|video|image)\/(?!svg)/.test(type);
-  return isMedia && openText(content.subarray(0, TEXT_SAMPLE_BYTES)) ? 'text/plain' : type;
+  const sample = content.subarray(0, TEXT_SAMPLE_BYTES);
+  const isText = isMedia && decodeBytes(sample, { isCut: sample.length < content.length }).kind === 'text';
+  return isText ? 'text/plain' : type;
 }

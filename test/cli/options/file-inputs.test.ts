@@ -88,9 +88,9 @@ describe.each(INPUTS)('%s', (_what, name, text, read) => {
         ]);
   });
 
-  test('reads Windows-1252 correctly, or reports the encoding', async () => {
+  test('reports the line that is not UTF-8', async () => {
     const outcome = await readSaved(Buffer.from(text, 'latin1')).catch(String);
-    expect(outcome).toMatch(new RegExp(`${TEXT}|save it as UTF-8|"garbled":true`));
+    expect(outcome).toMatch(/not valid UTF-8 in line \d+: save it as UTF-8|"garbled":true/);
   });
 });
 

@@ -384,8 +384,8 @@ describe('the file of a saga', () => {
     ['that does not exist', () => join(folder.path, 'nowhere.yaml'), 'there is no such file'],
     ['that is a folder', () => folder.path, 'it is a folder'],
     ['without end', () => '/dev/zero', 'it is larger than 1048576 bytes'],
-    ['that is not text', () => binary(), 'expected a text in UTF-8'],
-    ['in an old encoding', () => latin1(), 'expected a text in UTF-8, but this seems to be Windows-1252'],
+    ['that is not text', () => binary(), 'it is not text'],
+    ['in an old encoding', () => latin1(), 'it is not valid UTF-8 in line 1: save it as UTF-8'],
   ])('%s is rejected', async (_what, path, message) => {
     expect(await refused(path())).toEqual([expect.stringContaining(`x: ${message}`)]);
   });

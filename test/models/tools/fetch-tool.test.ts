@@ -300,6 +300,28 @@ describe('an answer', () => {
     expect(await fetched(`http://one.test:${port}/`, { maxBytes: 1234 })).toMatchObject({ cut: false });
   });
 
+  test.each([
+    [
+      'a declaration',
+      'text/html',
+      Buffer.from('<meta charset=cp1252>\x80', 'latin1'),
+      '<meta charset=cp1252>€',
+    ],
+    ['a byte-order mark', 'text/csv; charset=latin1', Buffer.from('\ufeffKöln\r\n', 'utf16le'), 'Köln\r\n'],
+    ['a character that the limit cuts', 'text/plain', Buffer.from('€'.repeat(20)), '€'.repeat(10)],
+  ])('with %s is not garbled', async (_what, type, body, text) => {
+    answers = (_request, response) => response.setHeader('content-type', type).end(body);
+    expect(await fetched(`http://one.test:${port}/`, { maxBytes: 32 })).toMatchObject({ text });
+  });
+
+  test('in an encoding that nothing states is refused with the line', async () => {
+    answers = (_request, response) =>
+      response.setHeader('content-type', 'text/csv').end('city\nKöln', 'latin1');
+    await expect(fetched(`http://one.test:${port}/a.csv`)).rejects.toThrow(
+      /a\.csv \(status 200\) is not valid UTF-8 in line 2/,
+    );
+  });
+
   test('that is interrupted is not returned', async () => {
     answers = (_request, response) => {
       response.writeHead(200, { 'content-type': 'text/plain', 'content-length': 100 }).write('half');

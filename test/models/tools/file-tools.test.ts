@@ -240,12 +240,12 @@ describe('readFile', () => {
   });
 
   test.each([
-    ['Windows-1252', 'latin1', 'Das Café öffnet um sieben Uhr.\n'],
-    ['UTF-16', 'utf16le', 'Das Café öffnet – пять €.\n'],
-  ] as const)('reads %s in parts, and reports that', async (encoding, bytes, line) => {
+    ['windows-1252', 'latin1', 'Das Café öffnet um sieben Uhr.\n', { encoding: 'windows-1252' }],
+    ['UTF-16LE', 'utf16le', '\ufeffDas Café öffnet – пять €.\n', {}],
+  ] as const)('reads %s in parts, and reports that', async (encoding, bytes, line, options) => {
     const text = line.repeat(20);
     writeFileSync(join(root, 'old.txt'), Buffer.from(text, bytes));
-    const { readFile } = fileTools({ root, maxBytes: 333 });
+    const { readFile } = fileTools({ root, maxBytes: 333, ...options });
     let all = '';
     let from: number | undefined = 0;
     for (let calls = 0; from !== undefined && calls < 50; calls += 1) {
@@ -255,6 +255,12 @@ describe('readFile', () => {
       from = part.next;
     }
     expect(all).toBe(text);
+  });
+
+  test('drops a character that `from` cuts', async () => {
+    folder.write('root/a.md', '😀é');
+    writeFileSync(join(root, 'b.md'), '\ufeffab', 'utf16le');
+    expect([await read('a.md', 1), await read('b.md', 3)]).toMatchObject([{ text: 'é' }, { text: 'b' }]);
   });
 
   test('rejects files that are not text, folders, and endless files', async () => {
@@ -291,6 +297,24 @@ describe('writeFile', () => {
     expect(readdirSync(join(root, 'new/deep'))).toEqual(['a.md']);
   });
 
+  test('leaves a file untouched that cannot be decoded, and says why', async () => {
+    const content = Buffer.from('city\nKöln', 'latin1');
+    writeFileSync(join(root, 'old.csv'), content);
+    const reason = /"old\.csv" is not valid UTF-8 in line 2.* save it as UTF-8/;
+    await expect(read('old.csv')).rejects.toThrow(reason);
+    await expect(write('old.csv', 'city')).rejects.toThrow(reason);
+    expect(readFileSync(join(root, 'old.csv'))).toEqual(content);
+  });
+
+  test('writes in the stated encoding, and refuses a character that it lacks', async () => {
+    const { writeFile } = fileTools({ root, write: true, encoding: 'windows-1252' });
+    await callTool(writeFile, { path: 'a.csv', text: '5 €' });
+    await expect(callTool(writeFile, { path: 'a.csv', text: 'Łódź' })).rejects.toThrow(
+      '"Ł" cannot be written',
+    );
+    expect(readFileSync(join(root, 'a.csv'), 'latin1')).toBe('5 \x80');
+  });
+
   test('does not change the other name of a hard-linked file', async () => {
     linkSync(join(folder.path, 'outside/secret.md'), join(root, 'hard.md'));
     await write('hard.md', 'mine');
@@ -322,6 +346,7 @@ test.each([
   { root: 'a', maxBytes: 0 },
   { root: 'a', maxBytes: 1.5 },
   { root: 'a', write: 1 },
+  { root: 'a', encoding: 'ansi' },
 ])('fileTools rejects %j', (options) => {
   expect(() => fileTools(options as unknown as { root: string })).toThrow(/of fileTools to be/);
 });

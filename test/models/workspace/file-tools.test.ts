@@ -16,25 +16,28 @@ async function use(tool: string, content: Buffer | string, input: object = {}) {
 }
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
-const legacy = (name: string, word: string, hex: string) =>
-  [
-    name,
-    word,
-    (text: string) => latin1(text.replaceAll(word, Buffer.from(hex, 'hex').toString('latin1'))),
+const declare = (encoding: string): string => `<?xml version="1.0" encoding="${encoding}"?>`;
+
+function legacy(encoding: string, word: string, hex: string) {
+  const bytes = Buffer.from(hex, 'hex').toString('latin1');
+  return [
+    encoding,
+    `${declare(encoding)}${word}`,
+    (text: string) => latin1(text.replaceAll(word, bytes)),
   ] as const;
+}
 
 describe.each<readonly [string, string, (text: string) => Buffer]>([
   ['UTF-8 with a mark', 'Käse 😀', (text) => Buffer.from(`\ufeff${text}`)],
   ['UTF-16LE', 'Käse 😀', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['UTF-16BE', 'Käse', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
-  ['UTF-16 without a mark', 'Käse', (text) => Buffer.from(text, 'utf16le')],
-  ['Latin-1', 'Crème brûlée', latin1],
+  ['UTF-8 with an outdated declaration', `${declare('ISO-8859-1')}Käse`, (text) => Buffer.from(text)],
   legacy('Windows-1252', 'Käse für 5 €', '4be473652066fc7220352080'),
   legacy('Windows-1251', 'Привет, как дела', 'cff0e8e2e5f22c20eae0ea20e4e5ebe0'),
   legacy('Shift-JIS', 'こんにちは表示', '82b182f182c982bf82cd955c8ea6'),
 ])('a file in %s', (_name, word, encode) => {
   test.each(['\n', '\r\n', '\r'])('is read, searched and changed with the line end %j', async (end) => {
-    const [old, now] = [`title=${word}\nprice=4\n`, `title=${word}\nalso=${word}\nprice=5\n`];
+    const [old, now] = [`${word}\nprice=4\n`, `${word}\nalso=${word}\nprice=5\n`];
     const [before, after] = [encode(old.replaceAll('\n', end)), encode(now.replaceAll('\n', end))];
     expect((await use('read_file', before)).text).toContain(word);
     expect((await use('search_files', before, { text: 'PRICE' })).text).toBe('a:2: price=4');
@@ -52,17 +55,21 @@ test('each line keeps its end in a file with mixed line ends', async () => {
   expect((await use('write_file', before, { content: 'a\nb\nx\nd\ne' })).content).toEqual(after);
 });
 
-test('an edit keeps an invalid byte in UTF-8', async () => {
-  const file = (price: number) =>
-    Buffer.concat([Buffer.from(`Käse 💩 für ${price} Euro in the shop `), Buffer.of(0xe9)]);
-  expect((await use('read_file', file(4))).text).toBe('Käse 💩 für 4 Euro in the shop \ufffd');
-  expect((await use('edit_file', file(4), { old: 'für 4', new: 'für 5' })).content).toEqual(file(5));
+test('a file that cannot be decoded is neither read nor changed, and each tool says why', async () => {
+  const content = latin1('price=4\nCrème brûlée');
+  const inputs = { read_file: {}, edit_file: { old: '4', new: '5' }, write_file: { content: 'price=5' } };
+  for (const [tool, input] of Object.entries(inputs))
+    await expect(use(tool, content, input)).rejects.toThrow(
+      /^a is not valid UTF-8 in line 2.* save it as UTF-8$/,
+    );
+  expect((await use('search_files', content, { text: 'price' })).text).toContain('they are not UTF-8: a');
 });
 
-test('a character that the encoding lacks is refused', async () => {
-  await expect(use('edit_file', latin1('Crème brûlée: 4'), { old: '4', new: '😀' })).rejects.toThrow(
-    'Windows-1252, in which "😀" cannot be written',
-  );
+test.each([
+  [{ old: '4', new: '😀' }, 'windows-1252, in which "😀" cannot be written'],
+  [{ old: 'latin1', new: 'UTF-8' }, 'must keep declaring that encoding'],
+])('the edit %j of a file in a declared encoding is refused', async (edit, message) => {
+  await expect(use('edit_file', latin1(`${declare('latin1')}Crème: 4`), edit)).rejects.toThrow(message);
 });
 
 test('a search without results says that it left out binary files', async () => {

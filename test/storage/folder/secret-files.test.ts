@@ -119,7 +119,8 @@ test('the research team notes secret files, and reads none', () => {
 
 test('a secret file is no row of a batch', async () => {
   const ids: string[] = [];
-  for await (const [, id] of folderRows(disk.path, (text) => warnings.push(text))) ids.push(String(id));
+  for await (const [, id] of folderRows(disk.path, { warn: (text) => warnings.push(text) }))
+    ids.push(String(id));
   expect(ids).toEqual(['app/env.md', 'id_ed25519.pub']);
   expect(warnings).toContainEqual(expect.stringContaining('prod.env is withheld'));
 });

@@ -77,6 +77,11 @@ test('a .gitignore in UTF-16 applies', async () => {
   expect(Object.keys(await upload())).toEqual(['.gitignore']);
 });
 
+test('a .gitignore that cannot be decoded refuses the upload', async () => {
+  writeFileSync(join(disk.path, '.gitignore'), Buffer.from('a\nprivat-m\xfcller\n', 'latin1'));
+  await expect(upload()).rejects.toThrow(/\.gitignore is not valid UTF-8 in line 2: save it as UTF-8/);
+});
+
 test('a version with a base keeps the rules of the upload', async () => {
   fill({ '.gitignore': '.env', old: '1' });
   const base = await storeFolder(store, disk.path);

@@ -15,8 +15,9 @@ const ROWS_CHECKED = 20;
  * Throws InputInvalid if none of the first rows of `file` has all fields that the task requires. Each row
  * would fail, for example because of a wrong column name. Returns a warning if the task ignores columns.
  */
-export async function checkFields(file: string, task: Task): Promise<readonly string[]> {
-  return checkRowFields(file, task, await sourceOf({ rows: file, fileField: rowFileField(task) }, NO_STORE));
+export async function checkFields(file: string, task: Task, encoding?: string): Promise<readonly string[]> {
+  const source = await sourceOf({ rows: file, encoding, fileField: rowFileField(task) }, NO_STORE);
+  return checkRowFields(file, task, source);
 }
 
 /** Like {@link checkFields}, for rows that were read from `file`. */

@@ -5,7 +5,7 @@ import { rowFileField } from '../worker/row-file-field';
 import type { Task } from '../../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../../activities/tasks/tasks-by-name';
 import type { BatchHandle, BatchOptions } from '../client';
-import { acceptsChanges, checkedOptions, isFolder } from '../client/batch-options';
+import { acceptsChanges, checkRowEncoding, checkedOptions, isFolder } from '../client/batch-options';
 import { type FoundBatch, findBatch } from '../client/find-batch';
 import { type StartContext, startFound, stopForUpdate } from '../client/start-batch';
 import { failureInfo } from '../../../core/errors/failure-info';
@@ -16,6 +16,7 @@ import { checkRows, refuseWorkflow, viewOfTask } from '../worker/check-batch';
 import { teamHash } from '../../../workers/hashes/team-hash';
 import { checkFields } from './batch-fields';
 import { checkOnly, writeCheck } from './check';
+import { ENCODING_OPTION } from './encoding-option';
 import { StartOutput } from './start-output';
 import { hasStopped, writeStop } from './batch-stop';
 import { writeCauses, writeProgress } from './batch-format';
@@ -44,6 +45,7 @@ import { warningCountField } from '../../../core/task/rows';
 
 interface BatchFlags extends CommonFlags, ScopeFlags, WorkerFlags {
   readonly task: string;
+  readonly encoding?: string;
   readonly out?: string;
   readonly atOnce?: number;
   readonly budget?: string;
@@ -84,6 +86,7 @@ export function batchCommand(program: Command, execute: Execute): void {
         'the rows: CSV, TSV, XLSX, JSON Lines, JSON, a folder of documents, or - for standard input',
       )
       .requiredOption('--task <name>', 'a task of the configuration: see cadre tasks')
+      .option(...ENCODING_OPTION)
       .option(
         '--out <file>',
         'file for the results: JSON Lines, or a table if it ends in .csv or .tsv (default: FILE.results.jsonl)',
@@ -125,10 +128,11 @@ export function batchCommand(program: Command, execute: Execute): void {
 
 async function check(file: string, flags: BatchFlags, output: Output): Promise<number> {
   for (const [name, flag] of Object.entries(FLAGS)) if (name in flags) warnOfFlag(flag, 'with --check');
+  checkRowEncoding({ rows: file, encoding: flags.encoding });
   const workerFlag = formatWorkerFlag(flags);
   if (workerFlag !== undefined) warnOfFlag(workerFlag, 'with --check');
   const { tasks = [] } = await configOf(flags);
-  return checkOnly(file, taskNamed(tasksByName(tasks), flags.task), output);
+  return checkOnly(file, taskNamed(tasksByName(tasks), flags.task), output, flags.encoding);
 }
 
 async function runBatch(file: string, flags: BatchFlags, output: StartOutput): Promise<number> {
@@ -143,6 +147,7 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
   const options = checkedOptions({
     task: flags.task,
     rows: file,
+    encoding: flags.encoding,
     fileField: task && isFolder(file) ? rowFileField(task) : undefined,
     ...scopeOfFlags(flags),
     ...omitUndefined({ id, atOnce, budget, retryFailed, update, rerunChanged, limit }),
@@ -161,7 +166,11 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
       const { at } = session;
       // Other workers may have tasks that the configuration here does not have.
       if (session.worker() !== undefined) taskNamed(tasksByName(tasks), flags.task);
-      const found = await findBatch(session.client, options, task && (() => checkFields(file, task)));
+      const found = await findBatch(
+        session.client,
+        options,
+        task && (() => checkFields(file, task, flags.encoding)),
+      );
       const started = await start(session, found, task, options, output, signal);
       if (started === undefined) return notStarted(output);
       if (typeof started === 'string') return left(started, session, output);
@@ -204,7 +213,11 @@ async function stopBeforeWorker(
 ): Promise<string | undefined> {
   const session = await openSessionWithServer(flags, output);
   try {
-    const found = await findBatch(session.client, options, task && (() => checkFields(file, task)));
+    const found = await findBatch(
+      session.client,
+      options,
+      task && (() => checkFields(file, task, flags.encoding)),
+    );
     await stopForUpdate(session.client, found);
     return found.known === undefined ? undefined : found.id;
   } finally {

@@ -5,6 +5,7 @@ import { validName, validTaskId } from '../../../core/naming/names';
 import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { type TaskScope, readScope } from '../../../core/task/task-scope';
 import { AT_ONCE_MAXIMUM } from '../../../core/task/rows';
+import { checkEncoding } from '../../../util/files/decode-text';
 
 export interface BatchOptions extends TaskScope {
   /** Name of a task of the configuration. Its plan runs for each row. */
@@ -13,6 +14,8 @@ export interface BatchOptions extends TaskScope {
   readonly rows: Iterable<unknown> | AsyncIterable<unknown> | string;
   /** If `rows` is a folder: the `file()` field of the task that gets each file. Default: rows get its `text`. */
   readonly fileField?: string | undefined;
+  /** Encoding of the text in `rows`, such as `windows-1252` for Excel's plain CSV. A byte-order mark overrides it. Default UTF-8. */
+  readonly encoding?: string | undefined;
   /** Default: made of the task, context, tenant and rows, so that the same batch continues if it is started again. */
   readonly id?: string;
   /** Largest number of rows that run at the same time. Default 50, or 4 if the team has a local model; 1 to 1,000. */
@@ -33,6 +36,7 @@ const OPTIONS = {
   task: true,
   rows: true,
   fileField: true,
+  encoding: true,
   id: true,
   atOnce: true,
   budget: true,
@@ -52,6 +56,7 @@ export function checkedOptions(options: BatchOptions): BatchOptions {
   validName('task', task);
   if (options.fileField !== undefined && (typeof options.fileField !== 'string' || !isFolder(options.rows)))
     throw inputInvalid('`fileField`', 'the name of a field, with a folder in `rows`', options.fileField);
+  checkRowEncoding(options);
   if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > AT_ONCE_MAXIMUM)
     throw inputInvalid('`atOnce`', `a whole number from 1 to ${AT_ONCE_MAXIMUM}`, atOnce);
   if (!Number.isInteger(limit) || limit < 1) throw inputInvalid('`limit`', 'a whole number from 1', limit);
@@ -64,6 +69,13 @@ export function checkedOptions(options: BatchOptions): BatchOptions {
     ...readScope(options),
     ...(budget === undefined ? {} : { budget: readBudget(budget) }),
   };
+}
+
+/** Throws InputInvalid. */
+export function checkRowEncoding({ rows, encoding }: Pick<BatchOptions, 'rows' | 'encoding'>): void {
+  checkEncoding('InputInvalid', '`encoding`', encoding);
+  if (encoding !== undefined && typeof rows !== 'string')
+    throw inputInvalid('`encoding`', 'absent unless `rows` is a path', encoding);
 }
 
 export function isFolder(rows: BatchOptions['rows']): boolean {

@@ -1,5 +1,5 @@
 import type { BatchInput } from '../core/batch';
-import { CadreError } from '../../../core/errors/failures';
+import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type RowsOfFile, rowsOfFile } from './rows';
 import type { BatchOptions } from './batch-options';
@@ -24,13 +24,22 @@ export interface GivenRows {
   readonly warnings: readonly string[];
 }
 
+/** The options that say where the rows are, and how they are read. */
+export type RowOptions = Pick<BatchOptions, 'rows' | 'fileField' | 'encoding'>;
+
 /** Opens the rows. Their files go to `artifacts` while they are read. */
 export async function sourceOf(
-  { rows, fileField: field }: Pick<BatchOptions, 'rows' | 'fileField'>,
+  { rows, fileField: field, encoding }: RowOptions,
   artifacts: FileStore,
 ): Promise<RowSource> {
+  if (field !== undefined && encoding !== undefined)
+    throw inputInvalid(
+      '`encoding`',
+      `absent, because the field "${field}" gets the files unchanged`,
+      encoding,
+    );
   if (typeof rows === 'string')
-    return rowsOfFile(rows, field === undefined ? undefined : { field, artifacts });
+    return rowsOfFile(rows, { encoding, files: field === undefined ? undefined : { field, artifacts } });
   async function* withFiles(): AsyncGenerator {
     for await (const row of rows) yield storeFiles(artifacts, row);
   }

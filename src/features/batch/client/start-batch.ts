@@ -35,7 +35,7 @@ import { givenRanges } from './given-rows';
 /** The caller's part in the start of a batch. */
 export interface StartContext {
   ignored(
-    option: Exclude<keyof BatchOptions, keyof BatchWork | 'rows' | 'id' | 'fileField'>,
+    option: Exclude<keyof BatchOptions, keyof BatchWork | 'rows' | 'id' | 'fileField' | 'encoding'>,
     reason: string,
   ): void;
   /** Called before any row starts. */

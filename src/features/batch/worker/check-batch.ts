@@ -3,12 +3,13 @@ import { affectedSteps } from './affected-steps';
 import { typedRow, usedCells } from './typed-row';
 import { type Task, checkedTaskInput, planOf } from '../../../activities/tasks/define-task';
 import { queueRefused } from '../../../activities/tasks/queue-key';
-import type { BatchOptions } from '../client/batch-options';
+import { type BatchOptions, checkRowEncoding } from '../client/batch-options';
 import { type RowSource, type TableFormat, formatOf, sourceOf } from '../client/given-rows';
 import type { TaskView } from '../client/row-meanings';
 import { lineOf } from '../client/stored-rows';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { CadreError, isCadreError } from '../../../core/errors/failures';
+import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import type { Plan } from '../../../core/task/plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { rowFileField } from './row-file-field';
@@ -38,9 +39,14 @@ const VALUES = /((?:field|column) "[^"]*")|"(?:[^"\\]|\\.)*"|\b\d+\b/g;
 export async function checkBatch(
   task: Task,
   rows: BatchOptions['rows'],
+  options: Pick<BatchOptions, 'encoding'> = {},
 ): Promise<BatchCheck & { readonly warnings: readonly string[] }> {
+  refuseUnknownOptions('checkBatch', options, { encoding: true });
+  const { encoding } = options;
+  checkRowEncoding({ rows, encoding });
   refuseWorkflow(task);
-  const open = (): Promise<RowSource> => sourceOf({ rows, fileField: rowFileField(task) }, NO_STORE);
+  const open = (): Promise<RowSource> =>
+    sourceOf({ rows, encoding, fileField: rowFileField(task) }, NO_STORE);
   const source = await open();
   // A later row can decide the decimal separator of an earlier one, so a table is read twice.
   if (source.fromTable) for await (const _ of source.rows);

@@ -20,7 +20,10 @@ export type Scorer =
   | ScoreFunction;
 
 export interface EvaluationOptions
-  extends Pick<BatchOptions, 'task' | 'rows' | 'fileField' | 'atOnce' | 'budget' | 'context' | 'tenant'> {
+  extends Pick<
+    BatchOptions,
+    'task' | 'rows' | 'fileField' | 'encoding' | 'atOnce' | 'budget' | 'context' | 'tenant'
+  > {
   /** Name of the column or field with the right answers. The task does not receive it. Default `expected`. */
   readonly expected?: string;
   /** Default `exact`, or `fields` if the rows have columns such as `expected.team`. */
@@ -41,6 +44,7 @@ const OPTIONS = {
   task: true,
   rows: true,
   fileField: true,
+  encoding: true,
   atOnce: true,
   budget: true,
   context: true,
@@ -64,8 +68,12 @@ export function batchOptionsOf(options: EvaluationOptions): BatchOptions {
   if (expected !== undefined && (typeof expected !== 'string' || expected.trim() === ''))
     throw inputInvalid('`expected`', 'the name of a column', expected);
   checkScorer(scorer);
-  const { fileField, id, atOnce, budget, context, tenant } = options;
-  return checkedOptions({ task, rows, ...omitUndefined({ fileField, id, atOnce, budget, context, tenant }) });
+  const { fileField, encoding, id, atOnce, budget, context, tenant } = options;
+  return checkedOptions({
+    task,
+    rows,
+    ...omitUndefined({ fileField, encoding, id, atOnce, budget, context, tenant }),
+  });
 }
 
 function checkScorer(scorer: unknown): void {

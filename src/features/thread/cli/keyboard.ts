@@ -2,7 +2,7 @@ import { type Interface, createInterface } from 'node:readline';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Output } from '../../../cli-kit/output';
 import { inputInvalid } from '../../../core/errors/failures';
-import { toUtf8 } from '../../../util/files/text-file';
+import { toUtf8 } from '../../../util/files/decode-text';
 
 /** Reads the lines that a person types, or that a program pipes in. */
 export class Keyboard {

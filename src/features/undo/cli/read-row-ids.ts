@@ -1,6 +1,7 @@
 /** Reads the file of `cadre undo --only`. Only the ids count, so a spreadsheet may change all other cells. */
 import { CadreError } from '../../../core/errors/failures';
 import { oneLine } from '../../../core/text/one-line';
+import { decodeBytes } from '../../../util/files/decode-text';
 import { csvRecords } from '../../batch/client/rows/csv-records';
 import { fileSource, standardInput } from '../../batch/client/rows/file-source';
 import { type Source, readWhole } from '../../batch/client/rows/source';
@@ -13,7 +14,7 @@ const FOOTER = /^(?:(?:sub|grand )?totals?|sum|```):?$/i;
 
 /** `path` is `-` for standard input. Throws InputInvalid, InputTooLarge. */
 export async function readRowIds(path: string, warn: (message: string) => void): Promise<string[]> {
-  const source = path === '-' ? await standardInput(warn) : fileSource(path, warn);
+  const source = path === '-' ? await standardInput({ warn }) : fileSource(path, { warn });
   const records = await readRecords(source);
   const { column, rows } = findIds(records, source.name);
   const ids = new Set<string>();
@@ -42,12 +43,19 @@ async function readRecords({ name, bytes, warn }: Source): Promise<TableRecord[]
       'InputInvalid',
       `${name} is an .xls workbook, or has a password. Save it as CSV, or as .xlsx without a password`,
     );
-  const source = { name, bytes: () => [content], warn };
-  // A wrong guess of the encoding cannot change an id, so it needs no warning.
-  const found = start === 'PK\x03\x04' ? workbookRecords(source) : csvRecords({ ...source, warn() {} });
+  const found =
+    start === 'PK\x03\x04'
+      ? workbookRecords({ name, bytes: () => [content], warn })
+      : csvRecords({ name, bytes: () => [blankLegacyText(content)], warn() {} });
   const records: TableRecord[] = [];
   for await (const record of found) records.push(record);
   return unpack(records);
+}
+
+/** Ids are ASCII, so the encoding of the other cells does not matter. */
+function blankLegacyText(content: Buffer): Buffer {
+  if (decodeBytes(content).kind !== 'invalid') return content;
+  return Buffer.from(content.toString('latin1').replace(/[\x80-\xff]/g, ' '), 'latin1');
 }
 
 /** A spreadsheet that expects semicolons puts each line of a file with commas into its first cell. */

@@ -33,9 +33,7 @@ const STATUS: Readonly<Record<SelectionUndoReport['status'], string>> = {
 const LINES_SHOWN = 20;
 
 /** The totals and the warnings come last, next to the command. */
-export function formatSelectionPreview(
-  preview: SelectionUndoPreview,
-): string[] {
+export function formatSelectionPreview(preview: SelectionUndoPreview): string[] {
   const { runs, undoes, left } = preview;
   if (runs.length + left.length === 0)
     return ['No task, turn or batch matches the selection.', ...formatWarnings(preview)];

@@ -69,7 +69,7 @@ async function run(
     if (damaged !== undefined)
       throw new CadreError(
         'InputInvalid',
-        `This shell may have changed the encoding of the text for ${damaged}. Use edit_file, or give the file's name to sed, awk or grep, without a pipe and in a separate command`,
+        `This shell may have changed the encoding of the text for ${damaged}. Use edit_file for UTF-8, or give the file's name to sed, awk or grep, without a pipe and in a separate command`,
       );
     onOutput(output);
     return exitCode;

@@ -38,7 +38,8 @@ export function listZipEntries(bytes: Buffer): fflate.UnzipFileInfo[] | undefine
     unzipSync(bytes, {
       filter(entry) {
         // A damaged archive can declare billions of entries.
-        if (entries.push(entry) * ENTRY_MINIMUM_BYTES > bytes.length) throw new RangeError('Too many entries');
+        if (entries.push(entry) * ENTRY_MINIMUM_BYTES > bytes.length)
+          throw new RangeError('Too many entries');
         return false;
       },
     });

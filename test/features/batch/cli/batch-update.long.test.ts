@@ -1,5 +1,5 @@
 // `cadre batch` with --check, --limit and --update, against a real server.
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliStage } from '../../../support/cli-stage';
 
@@ -51,6 +51,22 @@ test('--check groups the invalid rows and runs nothing', async () => {
     problems: [{ rows: [2, 3], places: ['line 3', 'line 4'] }],
   });
   expect(stderr).toContain('--limit has no effect with --check');
+});
+
+test('--encoding applies to the check, the batch and an evaluation', async () => {
+  writeFileSync(join(cli.folder.path, 'excel.csv'), 'id,n,expected\r\nü,1,ü1\r\n', 'latin1');
+  const run = (command: string, ...flags: string[]) =>
+    cli.run([command, 'excel.csv', '--task', 'pay', ...flags]);
+  const refused = await run('batch');
+  expect([refused.code, refused.stdout + refused.stderr]).toEqual([
+    2,
+    expect.stringMatching(/excel\.csv is not valid UTF-8 in line 2.*--encoding windows-1252/),
+  ]);
+  const flags = ['--encoding', 'windows-1252'];
+  expect(await run('batch', '--check', ...flags)).toMatchObject({ code: 0 });
+  expect(await run('batch', ...flags)).toMatchObject({ code: 0 });
+  expect(read('excel.csv.results.jsonl')).toContain('"ü1"');
+  expect(await run('eval', '--min', '1', '--allow-writes', ...flags)).toMatchObject({ code: 0 });
 });
 
 test('a corrected file continues its paused batch, and the first line says so', async () => {

@@ -107,24 +107,9 @@ describe('parseDocument', () => {
     },
   );
 
-  it('names the encoding that it assumes', async () => {
-    const content = Buffer.from('A caf\xe9 opens at nine every day. ', 'latin1');
-    expect(await read(content)).toMatchObject({
-      blocks: [{ text: 'A café opens at nine every day.' }],
-      flaw: 'is not UTF-8, so it was read as Windows-1252',
-    });
-  });
-
-  it('reports invalid UTF-8, and reads the rest', async () => {
-    const content = Buffer.concat([
-      Buffer.from('Grüße vom Café. '),
-      Buffer.from([0xff]),
-      Buffer.from(' The end.'),
-    ]);
-    expect(await read(content)).toMatchObject({
-      kind: 'read',
-      flaw: expect.stringContaining('1 character not valid UTF-8') as string,
-    });
+  it('reads the encoding that a page declares', async () => {
+    const content = Buffer.from('<meta charset="windows-1252"><p>A caf\xe9 opens.</p>', 'latin1');
+    expect(await textOf(content, 'a.html')).toBe('A café opens.');
   });
 
   it.each([
@@ -134,6 +119,11 @@ describe('parseDocument', () => {
       'random bytes',
       Buffer.from(Array.from({ length: 999 }, (_, index) => ((index * 7919) % 255) + 1)),
       'is not text',
+    ],
+    [
+      'a legacy encoding',
+      Buffer.from('# Hours\nA caf\xe9 opens.', 'latin1'),
+      'is not valid UTF-8 in line 2: save it as UTF-8',
     ],
     ['nothing', '', 'is empty'],
   ])('skips %s', async (_, content, problem) => {

@@ -303,10 +303,16 @@ test('turns that fail during an outage hide nothing', async () => {
   expect(lastPrompt()).toMatch(/Remember 42.*One.*Two.*Three.*Four/s);
 });
 
-test('a text file reaches the model as text, and an archive is refused by name', async () => {
+test('a text file reaches the model as text or as a note, and an archive is refused by name', async () => {
   const chat = await load();
-  await chat.sendMessage({ text: 'Read', files: [fileOf('a.csv', 'text/csv', 'city;n\r\nK\xf6ln;1')] });
-  expect(lastPrompt()).toMatch(/a\.csv.*Köln;1/s);
+  await chat.sendMessage({
+    text: 'Read',
+    files: [
+      fileOf('a.csv', 'text/csv', 'city;n\r\nK\xc3\xb6ln;1'),
+      fileOf('b.csv', 'text/csv', 'city;n\r\nK\xf6ln;1'),
+    ],
+  });
+  expect(lastPrompt()).toMatch(/a\.csv.*Köln;1.*b\.csv.* is not valid UTF-8 in line 2/s);
   await chat.sendMessage({ text: 'Unpack', files: [fileOf('a.zip', 'application/zip', 'PK\x03\x04\0\0')] });
   expect(chat.error?.message).toMatch(/"a\.zip" \(application\/zip\) cannot be read/);
   expect(await userTexts()).toEqual(['Read']);

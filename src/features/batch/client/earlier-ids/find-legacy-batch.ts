@@ -18,7 +18,7 @@ export async function findLegacyBatch(
 ): Promise<LegacyBatch | undefined> {
   const { rows } = options;
   if (typeof rows !== 'string' || options.fileField !== undefined) return undefined;
-  const given = await legacyRowsOfFile(rows)
+  const given = await legacyRowsOfFile(rows, options.encoding)
     // The batch has stored its rows already, so only their hashes are needed.
     .then((source) => source && storeGiven({ ...NO_STORE, get: (one) => client.artifacts.get(one) }, source))
     .catch((error: unknown) => {

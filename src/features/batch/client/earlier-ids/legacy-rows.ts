@@ -10,7 +10,8 @@ import * as Papa from 'papaparse';
 import type { Decimals } from '../../core/batch';
 import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import { readNumber } from '../../../../core/text/typed-number';
-import { decodeText, parseJson } from '../../../../util/files/text-file';
+import { decodeText } from '../../../../util/files/decode-text';
+import { parseJson } from '../../../../util/files/text-file';
 import type { RowsOfFile } from '../rows/rows-of-file';
 
 /** Larger files are read piece by piece, and must be UTF-8. */
@@ -22,37 +23,34 @@ const TABLES: readonly string[] = ['.csv', '.tsv', '.tab'];
 const LINES: readonly string[] = ['.jsonl', '.ndjson', '.json', '.txt'];
 
 /** Returns undefined if the release could not open `path`. Iterating throws InputInvalid. */
-export async function legacyRowsOfFile(path: string): Promise<RowsOfFile | undefined> {
+export async function legacyRowsOfFile(path: string, encoding?: string): Promise<RowsOfFile | undefined> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return undefined;
-  if (found.isDirectory()) return { rows: documentsIn(path), fromTable: false };
+  if (found.isDirectory()) return { rows: documentsIn(path, encoding), fromTable: false };
   const extension = extname(path).toLowerCase();
-  if (TABLES.includes(extension)) return table(path);
-  if (LINES.includes(extension)) return { rows: jsonRows(path), fromTable: false };
+  if (TABLES.includes(extension)) return table(path, encoding);
+  if (LINES.includes(extension)) return { rows: jsonRows(path, encoding), fromTable: false };
   return undefined;
 }
 
-async function* documentsIn(folder: string): AsyncGenerator {
+async function* documentsIn(folder: string, encoding?: string): AsyncGenerator {
   const names = (await readdir(folder, { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
   for (const path of names) {
-    const decoded = decodeText(await readFile(path));
-    const id = path.slice(join(folder, '/').length);
-    if (decoded.kind === 'binary') throw inputInvalid(`${id} in ${folder}`, 'a text', 'a binary file');
-    yield { id, text: decoded.text };
+    yield { id: path.slice(join(folder, '/').length), text: await readText(path, encoding) };
   }
 }
 
-async function* jsonRows(path: string): AsyncGenerator {
+async function* jsonRows(path: string, encoding?: string): AsyncGenerator {
   let number = 0;
   let first = true;
-  for await (const line of linesOf(path)) {
+  for await (const line of linesOf(path, encoding)) {
     number += 1;
     if (line.trim() === '') continue;
     if (first && line.trimStart().startsWith('[')) {
-      yield* await jsonList(path);
+      yield* await jsonList(path, encoding);
       return;
     }
     first = false;
@@ -66,10 +64,10 @@ async function* jsonRows(path: string): AsyncGenerator {
 }
 
 /** The items of a file that is one list. */
-async function jsonList(path: string): Promise<readonly unknown[]> {
+async function jsonList(path: string, encoding?: string): Promise<readonly unknown[]> {
   let value: unknown;
   try {
-    value = parseJson(textOf(await readFile(path), path));
+    value = parseJson(await readText(path, encoding));
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new CadreError('InputInvalid', `${path} is not JSON: ${reason}`, { cause });
@@ -78,10 +76,10 @@ async function jsonList(path: string): Promise<readonly unknown[]> {
 }
 
 /** Finds the decimal separators while the rows are read. */
-function table(path: string): RowsOfFile {
+function table(path: string, encoding?: string): RowsOfFile {
   const decimals = new Map<string, Decimals[string]>();
   async function* rows(): AsyncGenerator<Record<string, string>> {
-    for await (const row of tableRows(path)) {
+    for await (const row of tableRows(path, encoding)) {
       for (const [column, text] of Object.entries(row)) {
         const known = decimals.get(column);
         if (known === 'both') continue;
@@ -95,14 +93,14 @@ function table(path: string): RowsOfFile {
   return { rows: rows(), fromTable: true, decimals: () => Object.fromEntries(decimals) };
 }
 
-async function* tableRows(path: string): AsyncGenerator<Record<string, string>> {
+async function* tableRows(path: string, encoding?: string): AsyncGenerator<Record<string, string>> {
   let header: readonly string[] | undefined;
   let waiting: string[][] = [];
   const rowOf = (cells: readonly string[]): Record<string, string> =>
     Object.fromEntries(
       (header ?? []).flatMap((name, index) => (name === '' ? [] : [[name, cells[index] ?? '']])),
     );
-  for await (const cells of cellsOf(path)) {
+  for await (const cells of cellsOf(path, encoding)) {
     if (header !== undefined) {
       yield rowOf(cells);
       continue;
@@ -128,10 +126,10 @@ function splitHeader(lines: readonly string[][]): [header: readonly string[], ro
   return [(lines[at] ?? []).map((name) => name.trim()), lines.slice(at + 1)];
 }
 
-async function* cellsOf(path: string): AsyncGenerator<string[]> {
+async function* cellsOf(path: string, encoding?: string): AsyncGenerator<string[]> {
   const options = { skipEmptyLines: 'greedy' } as const;
   if ((await stat(path)).size <= WHOLE_MAXIMUM_BYTES) {
-    yield* Papa.parse<string[]>(textOf(await readFile(path), path), options).data;
+    yield* Papa.parse<string[]>(await readText(path, encoding), options).data;
     return;
   }
   const parser = Papa.parse(Papa.NODE_STREAM_INPUT, options);
@@ -140,9 +138,9 @@ async function* cellsOf(path: string): AsyncGenerator<string[]> {
 }
 
 /** The lines of a text file, without their ends. */
-async function* linesOf(path: string): AsyncGenerator<string> {
+async function* linesOf(path: string, encoding?: string): AsyncGenerator<string> {
   if ((await stat(path)).size <= WHOLE_MAXIMUM_BYTES) {
-    yield* textOf(await readFile(path), path).split('\n');
+    yield* (await readText(path, encoding)).split('\n');
     return;
   }
   const file = await open(path);
@@ -163,8 +161,11 @@ async function* linesOf(path: string): AsyncGenerator<string> {
   }
 }
 
-function textOf(bytes: Uint8Array, path: string): string {
-  const decoded = decodeText(bytes);
+async function readText(path: string, encoding: string | undefined): Promise<string> {
+  const bytes = await readFile(path);
+  const decoded = decodeText(bytes, { encoding });
   if (decoded.kind === 'text') return decoded.text;
-  throw inputInvalid(path, 'a text file', 'a binary file');
+  if (decoded.kind === 'binary') throw inputInvalid(path, 'a text file', 'a binary file');
+  // The release replaced invalid bytes of UTF-8. This text only finds an id, and never runs.
+  return new TextDecoder().decode(bytes).replace(/\r\n?/g, '\n');
 }

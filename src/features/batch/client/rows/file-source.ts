@@ -1,12 +1,12 @@
 import { createReadStream } from 'node:fs';
 import { codeOf } from '../../../../core/errors/error-code';
 import { CadreError } from '../../../../core/errors/failures';
-import { MEGABYTE, type Source, readWhole } from './source';
+import { MEGABYTE, type Source, type SourceSettings, readWhole } from './source';
 
 /** Standard input can be read only once, but a batch is read for validation and again for its start. */
 let piped: Promise<Buffer> | undefined;
 
-export function fileSource(path: string, warn: Source['warn']): Source {
+export function fileSource(path: string, settings: SourceSettings): Source {
   async function* bytes(): AsyncGenerator<Buffer> {
     try {
       yield* createReadStream(path, { highWaterMark: MEGABYTE / 2 });
@@ -14,10 +14,10 @@ export function fileSource(path: string, warn: Source['warn']): Source {
       throw cannotRead(path, cause);
     }
   }
-  return { name: path, bytes, warn };
+  return { ...settings, name: path, bytes };
 }
 
-export async function standardInput(warn: Source['warn']): Promise<Source> {
+export async function standardInput(settings: SourceSettings): Promise<Source> {
   const name = 'standard input';
   if (process.stdin.isTTY)
     throw new CadreError('InputInvalid', 'Standard input is a terminal: pipe the rows in, or name a file');
@@ -26,7 +26,7 @@ export async function standardInput(warn: Source['warn']): Promise<Source> {
   function* bytes(): Generator<Buffer> {
     for (let at = 0; at < content.length; at += MEGABYTE) yield content.subarray(at, at + MEGABYTE);
   }
-  return { name, bytes, warn };
+  return { ...settings, name, bytes };
 }
 
 export function cannotRead(path: string, cause: unknown): CadreError {

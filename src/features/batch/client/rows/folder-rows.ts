@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { documentText } from './document-text';
 import { cannotRead, fileSource } from './file-source';
-import type { PlacedRow, Source } from './source';
+import type { PlacedRow, Source, SourceSettings } from './source';
 import { isSecret } from '../../../../storage/folder/secret-files';
 import { type FileStore, storePath } from '../../../../storage/store-file';
 
@@ -19,15 +19,15 @@ export interface FolderFiles {
 /** Reads each file in a folder and its subfolders as `{ id, text }` or `{ id, [field]: file }`, sorted by path. */
 export async function* folderRows(
   folder: string,
-  warn: Source['warn'],
+  settings: SourceSettings,
   files?: FolderFiles,
 ): AsyncGenerator<PlacedRow> {
   const ids: string[] = [];
-  for await (const id of filesIn(folder, '', warn)) ids.push(id);
+  for await (const id of filesIn(folder, '', settings.warn)) ids.push(id);
   for (const id of ids.sort()) {
     const path = join(folder, id);
     yield files === undefined
-      ? [{ id, text: await documentText(fileSource(path, warn)) }, id]
+      ? [{ id, text: await documentText(fileSource(path, settings)) }, id]
       : [{ id, [files.field]: await storePath(files.artifacts, path) }, id];
   }
 }

@@ -25,6 +25,11 @@ export interface RowsOfFile {
   readonly warnings?: () => readonly string[];
 }
 
+interface ReadOptions {
+  readonly files?: FolderFiles | undefined;
+  readonly encoding?: string | undefined;
+}
+
 type Format = 'csv' | 'tsv' | 'xlsx' | 'json' | 'folder';
 
 const FORMATS: Readonly<Record<string, Format>> = {
@@ -42,13 +47,14 @@ const FORMATS: Readonly<Record<string, Format>> = {
  * Opens a file, a folder, or standard input for `-`. Throws InputInvalid if it cannot be read. Iterating
  * throws InputInvalid or InputTooLarge with the line that is wrong.
  */
-export async function rowsOfFile(path: string, files?: FolderFiles): Promise<RowsOfFile> {
+export async function rowsOfFile(path: string, { files, encoding }: ReadOptions = {}): Promise<RowsOfFile> {
   const warnings = new Set<string>();
   const warn = (message: string): void => void warnings.add(message);
-  const source = path === '-' ? await standardInput(warn) : fileSource(path, warn);
+  const settings = { warn, encoding };
+  const source = path === '-' ? await standardInput(settings) : fileSource(path, settings);
   const format = path === '-' ? await formatOfContent(source) : await formatOfPath(path);
   const common = { fromTable: false, warnings: () => [...warnings] };
-  if (format === 'folder') return { ...common, ...withPlaces(folderRows(path, warn, files)) };
+  if (format === 'folder') return { ...common, ...withPlaces(folderRows(path, settings, files)) };
   if (format === 'json') return { ...common, ...withPlaces(jsonRows(source)) };
   const table = new Table(source);
   const records =

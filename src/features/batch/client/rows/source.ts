@@ -7,7 +7,12 @@ export interface Source {
   /** Reads the content from its start. */
   readonly bytes: () => AsyncIterable<Buffer> | Iterable<Buffer>;
   readonly warn: (message: string) => void;
+  /** The encoding that the user states. */
+  readonly encoding?: string | undefined;
 }
+
+/** The settings that all sources of a batch share. */
+export type SourceSettings = Pick<Source, 'warn' | 'encoding'>;
 
 /** A row with its line number, or with the name of its file in a folder. */
 export type PlacedRow = readonly [row: unknown, place: number | string];

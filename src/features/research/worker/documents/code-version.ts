@@ -7,8 +7,8 @@ import { CODE } from '../../../../util/package-folders';
 /** Folders whose code determines the content of the index. */
 const FOLDERS = [__dirname, join(__dirname, '..', 'text')];
 /** Path of the text decoder, without its extension. */
-const DECODER = join(CODE, 'util', 'files', 'text-file');
-const PACKAGES = ['htmlparser2', 'jschardet', 'mammoth', 'unpdf'];
+const DECODER = join(CODE, 'util', 'files', 'decode-text');
+const PACKAGES = ['htmlparser2', 'iconv-lite', 'mammoth', 'unpdf'];
 
 let known: string | undefined;
 

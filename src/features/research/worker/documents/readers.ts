@@ -1,4 +1,4 @@
-import { type DecodedText, decodeText } from '../../../../util/files/text-file';
+import { decodeText } from '../../../../util/files/decode-text';
 import type { Block, ReadDocument } from './document';
 import { readDocx } from './docx';
 import { extensionOf } from './locator';
@@ -49,17 +49,9 @@ function text(reader: (text: string) => Block[]): Format {
 
 function readText(bytes: Buffer, reader: (text: string) => Block[]): ReadDocument {
   const decoded = decodeText(bytes);
-  if (decoded.kind === 'binary') return { kind: 'skipped', problem: 'is not text' };
-  const blocks = reader(decoded.text);
-  const flaws = flawsOf(decoded);
-  return { kind: 'read', blocks, ...(flaws.length === 0 ? {} : { flaw: flaws.join('; ') }) };
-}
-
-function flawsOf({ encoding, unreadable }: DecodedText & { kind: 'text' }): string[] {
-  const flaws = encoding.startsWith('UTF-') ? [] : [`is not UTF-8, so it was read as ${encoding}`];
-  if (unreadable === 0) return flaws;
-  const characters = unreadable === 1 ? '1 character' : `${unreadable} characters`;
-  return [...flaws, `${characters} not valid ${encoding}; sentences with them are left out`];
+  if (decoded.kind === 'text') return { kind: 'read', blocks: reader(decoded.text) };
+  const remedy = decoded.kind === 'invalid' ? ': save it as UTF-8' : '';
+  return { kind: 'skipped', problem: decoded.problem + remedy };
 }
 
 export function isReadable(file: string): boolean {
