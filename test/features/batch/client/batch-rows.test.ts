@@ -3,18 +3,22 @@ import { copyFileSync, readFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { strToU8, zipSync } from 'fflate';
 import { officeParts } from '../../../../src/util/files/office/office-parts';
+import { encode } from 'iconv-lite';
 import { rowsOfFile } from '../../../../src/features/batch/client/rows';
+import { sourceOf, storeGiven } from '../../../../src/features/batch/client/given-rows';
+import { batchId } from '../../../../src/features/batch/core/batch';
+import { NO_STORE } from '../../../../src/storage/store-file';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 import { legacyRowsOfFile } from '../../../../src/features/batch/client/earlier-ids/legacy-rows';
 
 const folder = new TemporaryFolder();
 afterAll(() => folder.remove());
 
-async function rowsOf(name: string, content: string | Uint8Array): Promise<unknown[]> {
+async function rowsOf(name: string, content: string | Uint8Array, encoding?: string): Promise<unknown[]> {
   const path = join(folder.path, name);
   writeFileSync(path, content);
   const rows: unknown[] = [];
-  for await (const row of (await rowsOfFile(path)).rows) rows.push(row);
+  for await (const row of (await rowsOfFile(path, { encoding })).rows) rows.push(row);
   return rows;
 }
 
@@ -36,7 +40,7 @@ test.each([
 
 test('a table in Windows-1252 or UTF-16 gives the same rows', async () => {
   const text = 'id;name;note\r\n1;Jürgen;a, b\r\n2;Zoë;\r\n';
-  expect(await rowsOf('latin.csv', Buffer.from(text, 'latin1'))).toEqual(ROWS);
+  expect(await rowsOf('latin.csv', Buffer.from(text, 'latin1'), 'windows-1252')).toEqual(ROWS);
   expect(await rowsOf('wide.csv', Buffer.from(`\uFEFF${text}`, 'utf16le'))).toEqual(ROWS);
 });
 
@@ -54,7 +58,7 @@ test('each text file of a folder is a row', async () => {
   writeFileSync(join(path, 'a.txt'), 'first');
   writeFileSync(join(path, 'old', 'b.md'), Buffer.from('zweiter für Jürgen', 'latin1'));
   const rows: unknown[] = [];
-  for await (const row of (await rowsOfFile(path)).rows) rows.push(row);
+  for await (const row of (await rowsOfFile(path, { encoding: 'windows-1252' })).rows) rows.push(row);
   expect(rows).toEqual([
     { id: 'a.txt', text: 'first' },
     { id: 'old/b.md', text: 'zweiter für Jürgen' },
@@ -148,12 +152,41 @@ test.each([
   expect((await read(join(folder.path, 'a.csv'))).warnings).toMatch(warning);
 });
 
-test('an encoding is detected late in a file, and mixed encodings are refused', async () => {
+test('a legacy encoding must be stated, also late in a file, and mixed encodings are refused', async () => {
   const filler = `1,${'x'.repeat(999)}\r\n`.repeat(1200);
   const last = latin1('2,Jürgen Müller');
   const file = (header: string) => Buffer.concat([Buffer.from(header + filler), last]);
-  expect((await rowsOf('a.csv', file('id,text\n'))).at(-1)).toEqual({ id: '2', text: 'Jürgen Müller' });
-  await expect(rowsOf('a.csv', file('id,größe\n'))).rejects.toThrow(/Line 1202 .* not in UTF-8/);
+  await expect(rowsOf('a.csv', file('id,text\n'))).rejects.toThrow(
+    /a\.csv is not valid UTF-8 in line 1202: .*--encoding windows-1252/,
+  );
+  expect((await rowsOf('a.csv', file('id,text\n'), 'windows-1252')).at(-1)).toEqual({
+    id: '2',
+    text: 'Jürgen Müller',
+  });
+  await expect(rowsOf('a.csv', file('id,größe\n'), 'windows-1252')).rejects.toThrow(
+    /a\.csv is UTF-8 in line 1, not windows-1252: save all text as UTF-8/,
+  );
+});
+
+test('an encoding is refused if the rows get whole files', async () => {
+  const options = { rows: folder.path, fileField: 'scan', encoding: 'windows-1252' };
+  await expect(sourceOf(options, NO_STORE)).rejects.toThrow('"scan" gets the files unchanged');
+});
+
+// 0.7.0 detected these encodings, and computed these ids.
+test.each([
+  ['Windows-1252', 'Jürgen zahlt 5 € für „Käse“', 'pay-65f1834a6ced'],
+  ['Windows-1251', 'Кафе открывается в семь часов утра.', 'pay-8c52ad0aeb8d'],
+  ['Shift-JIS', 'カフェは朝七時に開きます。', 'pay-b80c41c35776'],
+  ['GBK', '起重机每六个月由外部工程师检查一次。', 'pay-06a6f613e8d7'],
+  ['UTF-16LE', 'Jürgen zahlt 5 €', 'pay-560c75b5f40b'],
+])('a batch of 0.7.0 in %s keeps its id with the option, and as UTF-8', async (encoding, text, id) => {
+  const rows = join(folder.path, 'old.csv');
+  for (const options of [{ encoding }, {}] as { encoding?: string }[]) {
+    writeFileSync(rows, encode(`id;text\r\n1;${text}\r\n2;"a\r\nb"\r\n`, options.encoding ?? 'utf-8'));
+    const given = await storeGiven(NO_STORE, await sourceOf({ rows, ...options }, NO_STORE));
+    expect(batchId({ ...options, task: 'pay', ranges: given.rows.ranges })).toBe(id);
+  }
 });
 
 test.each([
@@ -242,4 +275,15 @@ test('the legacy reader keeps the faults that the ids of old batches depend on',
     { id: '1', text: 'a\nb' },
     { id: '2', text: 'Thanks' },
   ]);
+});
+
+test.each([
+  ['windows-1252', 'Jürgen'],
+  [undefined, 'J\ufffdrgen'],
+])('the legacy reader with the encoding %s reads %s', async (encoding, text) => {
+  const path = join(folder.path, 'old.csv');
+  writeFileSync(path, latin1('id,text\r\n1,Jürgen\r\n'));
+  const rows: unknown[] = [];
+  for await (const row of (await legacyRowsOfFile(path, encoding))?.rows ?? []) rows.push(row);
+  expect(rows).toEqual([{ id: '1', text }]);
 });

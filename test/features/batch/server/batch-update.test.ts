@@ -260,6 +260,23 @@ test('a half-done batch of f890a82 continues with a file that the reader now ref
   expect(world.effects).toEqual(['a1', 'b1', 'c1']);
 });
 
+test('a file in a legacy encoding runs only with `encoding`, and is the same batch as in UTF-8', async () => {
+  const world = new World();
+  const options = { task: 'pay', rows: join(folder, 'excel.csv'), atOnce: 1 };
+  const text = `world,id,n\n${world.id},ü,1\n${world.id},é,2\n`;
+  const { client } = cadre;
+  writeFileSync(options.rows, text, 'latin1');
+  await expect(client.batch(options)).rejects.toThrow('is not valid UTF-8 in line 2');
+  const first = await client.batch({ ...options, encoding: 'windows-1252' });
+  expect(await outcomes(first)).toBe('ü1 é2');
+  writeFileSync(options.rows, text);
+  await expect(client.batch({ ...options, encoding: 'windows-1252', update: true })).rejects.toThrow(
+    'is UTF-8 in line 2',
+  );
+  expect((await client.batch(options)).id).toBe(first.id);
+  expect(world.effects).toEqual(['ü1', 'é2']);
+});
+
 describe('two teams on one server and store', () => {
   /** This team has no worker, so its batches run no row. */
   const staging = () =>
