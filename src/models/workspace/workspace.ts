@@ -197,7 +197,7 @@ function describeShell({ sandbox, network, timeLimit }: WorkspaceSettings): stri
     'Runs a bash command in the workspace, which is at /workspace. Each command starts there, and no process outlives it.',
     sandbox === undefined &&
       'The shell is simulated: it has the usual file and text tools, but no node, python or git.',
-    sandbox === undefined && 'To change text that is not UTF-8, use sed -i.',
+    sandbox === undefined && 'To change text that is not UTF-8, use edit_file or sed -i.',
     network !== true && 'There is no network.',
     `A command is stopped after ${timeLimit / 1000} s.`,
     'Files in /tmp, in .git and those that .gitignore listed at the start are not kept.',
