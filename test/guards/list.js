@@ -2062,6 +2062,86 @@ const PATTERNS = [
     },
   },
   {
+    title: 'refusal: a worker runs no write of an evaluation unasked',
+    file: 'src/features/batch/worker/row-planner.ts',
+    text: 'if (readOnly === undefined) return;',
+    replacement: 'if (readOnly !== null) return;',
+    test: {
+      file: 'test/features/evaluation/server/evaluation.test.ts',
+      title: 'without `allowWrites`, no row runs: %s',
+    },
+  },
+  {
+    title: 'refusal: a task does not complete without the rows that it has ignored',
+    file: 'src/activities/run/unread-failures.ts',
+    text: 'unread.set(id, result);',
+    replacement: 'unread.delete(id);',
+    test: {
+      file: 'test/features/map/local.test.ts',
+      title: 'fails and undoes a task that reads %s of its result',
+    },
+  },
+  {
+    title: 'erasure: a new thread does not get the MCP session of a deleted one',
+    file: 'src/models/mcp/step-sessions.ts',
+    text: "first?.epoch ?? ''",
+    replacement: "first?.number ?? ''",
+    test: {
+      file: 'test/models/mcp/mcp-sessions.test.ts',
+      title: 'a thread that starts again after its deletion gets a new session',
+    },
+  },
+  {
+    title: 'tenants: a copy to one tenant does not let another start empty',
+    file: 'src/storage/knowledge/earlier-names.ts',
+    text: 'to.length === 0 ||',
+    replacement: 'to.length >= 0 ||',
+    test: {
+      file: 'test/server/crdt/tenants.test.ts',
+      title: 'a copy to one tenant leaves the tasks of the others waiting',
+    },
+  },
+  {
+    title: 'refusal: a retry or an update starts no new batch',
+    file: 'src/features/batch/client/find-batch.ts',
+    text: 'if (acceptsChanges(options)) throw',
+    replacement: 'if (!options) throw',
+    test: {
+      file: 'test/features/batch/server/batch-update.test.ts',
+      title: '%j starts no new batch',
+    },
+  },
+  {
+    title: 'refusal: a batch does not run the hidden rows of a workbook',
+    file: 'src/features/batch/client/rows/refuse-misread-cells.ts',
+    text: 'places.length > 0',
+    replacement: 'places.length < 0',
+    test: {
+      file: 'test/features/batch/client/batch-rows.test.ts',
+      title: 'a workbook with %s is refused',
+    },
+  },
+  {
+    title: 'access: a misspelt owner does not open a history',
+    file: 'src/features/thread/http/chat-handler.ts',
+    text: 'access, ACCESS_FIELDS);',
+    replacement: '{}, ACCESS_FIELDS);',
+    test: {
+      file: 'test/client/ignored-options.test.ts',
+      title: 'a client refuses an unknown option of %s',
+    },
+  },
+  {
+    title: 'refusal: a second budget does not remove the first',
+    file: 'src/cli-kit/options/ignored-flags.ts',
+    text: 'isReplaced && ONLY_ONCE.includes(flag)',
+    replacement: "isReplaced && ONLY_ONCE.includes('')",
+    test: {
+      file: 'test/cli/usage.test.ts',
+      title: 'a second --budget is refused, because it would remove the first limit',
+    },
+  },
+  {
     title: 'refusal: an evaluation runs no write unasked',
     file: 'src/features/evaluation/cli/eval.ts',
     text: 'flags.allowWrites === true',
