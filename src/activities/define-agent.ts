@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { REPLICAS_MAXIMUM } from '../core/crdt/replicas/members';
-import { MAX_ENTRIES, MAX_ENTRIES_EXPECTED, isMaxEntries } from '../core/crdt/replica';
+import { MAX_ENTRIES_EXPECTED, isMaxEntries } from '../core/crdt/replica';
 import { CadreError, type FailureInfo } from '../core/errors/failures';
 import type { BreakerSettings } from '../core/breaker/settings';
 import { type DailyBudget, budgetProblems } from '../core/budget/budget';
@@ -104,8 +104,8 @@ export interface AgentMemory {
    */
   replicas?: number;
   /**
-   * Maximum number of entries in each set, map and log. The oldest are removed first. Default 2,000; 1 to
-   * 1,000,000.
+   * Maximum number of entries in each set, map and log that the agent adds to. The oldest are removed first. 1 to
+   * 1,000,000. Default: no entry is removed, and a change that does not fit fails with KnowledgeFull.
    */
   maxEntries?: number;
 }
@@ -133,7 +133,6 @@ export interface Agent<Input = unknown, Output = unknown> extends AgentDefinitio
   readonly resolvedPolicy: ResolvedPolicy;
   /** From {@link AgentMemory}. */
   readonly replicas: number;
-  readonly maxEntries: number;
   /** Present if the agent has a circuit breaker. */
   readonly breakerSettings?: BreakerSettings;
 }
@@ -254,9 +253,9 @@ function checkBudget(whose: string, budget: unknown): void {
 function resolveMemory({
   name,
   memory = {},
-}: Pick<AgentDefinition<never, never>, 'name' | 'memory'>): Pick<Agent, 'replicas' | 'maxEntries'> {
+}: Pick<AgentDefinition<never, never>, 'name' | 'memory'>): Pick<Agent, 'replicas'> {
   refuseUnknown(name, 'memory', memory, MEMORY_FIELDS);
-  const { replicas = 1, maxEntries = MAX_ENTRIES } = memory;
+  const { replicas = 1, maxEntries } = memory;
   const refuse = (field: string, expected: string, got: unknown): CadreError =>
     new CadreError(
       'PolicyInvalid',
@@ -265,8 +264,9 @@ function resolveMemory({
   if (!Number.isInteger(replicas) || replicas < 1 || replicas > REPLICAS_MAXIMUM) {
     throw refuse('replicas', `a whole number from 1 to ${REPLICAS_MAXIMUM}`, replicas);
   }
-  if (!isMaxEntries(maxEntries)) throw refuse('maxEntries', MAX_ENTRIES_EXPECTED, maxEntries);
-  return { replicas, maxEntries };
+  if (maxEntries !== undefined && !isMaxEntries(maxEntries))
+    throw refuse('maxEntries', MAX_ENTRIES_EXPECTED, maxEntries);
+  return { replicas };
 }
 
 const MEMORY_FIELDS = ['replicas', 'maxEntries'] satisfies (keyof AgentMemory)[];
@@ -298,7 +298,7 @@ function definitionOf(
   given: AgentDefinition<unknown, unknown> & Partial<Agent>,
 ): AgentDefinition<unknown, unknown> {
   if (given.resolvedPolicy === undefined) return given;
-  return without(given, ['resolvedPolicy', 'replicas', 'maxEntries', 'breakerSettings']);
+  return without(given, ['resolvedPolicy', 'replicas', 'breakerSettings']);
 }
 
 /** Returns the fields of the agent's definition that are not options. */

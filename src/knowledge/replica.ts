@@ -15,7 +15,6 @@ import {
   encodeKnowledge,
 } from '../core/crdt/knowledge-json';
 import {
-  MAX_ENTRIES,
   MAX_ENTRIES_EXPECTED,
   type Operation,
   type ReplicaJson,
@@ -31,8 +30,8 @@ import { writeClaims } from './write-claims';
 
 export interface ReplicaOptions {
   /**
-   * Maximum number of entries in a set, map or log. The oldest are removed first. Default: 2,000. From 1 to
-   * 1,000,000.
+   * Maximum number of entries in a set, map or log. The oldest are removed first, also those of other replicas. From 1 to
+   * 1,000,000. Default: no entry is removed.
    */
   readonly maxEntries?: number;
   /** Clock in ms since 1970. Default: `Date.now`. */
@@ -64,7 +63,7 @@ export class Replica {
   /** The shared sets, maps, logs and other data types. */
   readonly knowledge: KnowledgeOf<'now'>;
   private readonly now: () => number;
-  private readonly maxEntries: number;
+  private readonly maxEntries: number | undefined;
   private readonly observed = new Map<ReplicaId, ObservedWrites>();
 
   /**
@@ -74,9 +73,10 @@ export class Replica {
   private constructor(
     private state: ReplicaState,
     private phase: 'writes' | 'saved' | 'loaded',
-    { maxEntries = MAX_ENTRIES, now = Date.now }: ReplicaOptions,
+    { maxEntries, now = Date.now }: ReplicaOptions,
   ) {
-    if (!isMaxEntries(maxEntries)) throw inputInvalid('`maxEntries`', MAX_ENTRIES_EXPECTED, maxEntries);
+    if (maxEntries !== undefined && !isMaxEntries(maxEntries))
+      throw inputInvalid('`maxEntries`', MAX_ENTRIES_EXPECTED, maxEntries);
     this.now = now;
     this.maxEntries = maxEntries;
     const write = (operation: Operation): void => this.apply(operation);

@@ -196,10 +196,10 @@ test('collections keep the configured number of newest entries', () => {
   expect(read(a)).toMatchObject({ set: [3, 4, 5], log: [3, 4, 5] });
 });
 
-test('by default, collections keep 2,000 entries, and the clock is that of the machine', () => {
+test('by default, collections drop no entry, and the clock is that of the machine', () => {
   const a = Replica.create('a');
   for (let value = 0; value < 2001; value += 1) a.knowledge.log('x').append(value);
-  expect(a.knowledge.log('x').values()).toHaveLength(2000);
+  expect(a.knowledge.log('x').values()).toHaveLength(2001);
   expect(Math.abs(a.toJSON().time[0] - Date.now())).toBeLessThan(60_000);
 });
 

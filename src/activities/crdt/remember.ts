@@ -13,6 +13,7 @@ import type {
 } from '../../core/crdt/saving/memory';
 import type { Save } from '../../core/crdt/saving/save-state';
 import { isKnowledgeFull, tenantOfTarget, userTarget } from '../../core/crdt/saving/saves';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { load } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
@@ -150,7 +151,7 @@ function listUsers({ users }: TaskKnowledge): string[] {
 }
 
 function toOutcome(
-  { agents, saving, isLast }: RememberRequest,
+  { agents, saving, isLast, mayContinue }: RememberRequest,
   results: readonly SaveResult[],
   unreadable: readonly FailureInfo[],
 ): RememberOutcome {
@@ -167,7 +168,7 @@ function toOutcome(
   );
   return {
     ...outcome,
-    failed: { failure, done: [...(saving?.done ?? []), ...saved], ...(isLast && { isLast }) },
+    failed: { failure, done: [...(saving?.done ?? []), ...saved], ...omitUndefined({ isLast, mayContinue }) },
   };
 }
 

@@ -86,7 +86,7 @@ export async function saveForAgent(
   const agent = dependencies.agents.get(name);
   const member = memberFor({ name, replicas: agent?.replicas ?? 1 }, options.id);
   const saves: Save[] = [];
-  for (const message of makeMessages(joinParts(parts), options, agent?.maxEntries)) {
+  for (const message of makeMessages(joinParts(parts), options)) {
     if (message.operations.length === 0) {
       if (!options.isSent) await dependencies.replicas.remember(member, message);
       continue;
@@ -255,11 +255,7 @@ export function listSaves(target: string, receipt: string, { reversals }: Receip
 }
 
 /** Splits large contents into several messages with different ids. */
-function makeMessages(
-  { decisions, operations }: Learned,
-  { id, task }: SaveOptions,
-  maxEntries: number | undefined,
-): Remember[] {
+function makeMessages({ decisions, operations }: Learned, { id, task }: SaveOptions): Remember[] {
   const parts: { decisions: RememberedDecision[]; operations: Operation[] }[] = [];
   let bytes = Infinity;
   const partFor = (item: unknown): (typeof parts)[number] => {
@@ -277,7 +273,7 @@ function makeMessages(
     version: MESSAGE_VERSION,
     id: index === 0 ? id : `${id}#${index}`,
     task,
-    ...omitUndefined({ maxEntries }),
+    keepsEntries: true,
     ...part,
   }));
 }

@@ -46,7 +46,7 @@ export interface KnowledgeOf<M extends Mode> {
   map(name: string): MultiValueMapOf<M>;
   /** A map with one value per key (LWW-Map). If values are set concurrently, the last one wins. */
   lastWriteMap(name: string): MapOf<M>;
-  /** A log that keeps its newest entries. */
+  /** A log, ordered by time. */
   log(name: string): LogOf<M>;
 }
 

@@ -39,6 +39,11 @@ export type Operation = Place &
      * @internal
      */
     readonly concurrent?: true;
+    /**
+     * The collection then keeps at most this number of entries. Default: no entry is dropped.
+     * @internal
+     */
+    readonly maxEntries?: number;
   };
 
 /** A replica as JSON. */
@@ -49,7 +54,7 @@ export interface ReplicaJson {
   readonly knowledge: KnowledgeJson;
 }
 
-/** Default maximum number of entries in a set, map or log. */
+/** The number of votes whose copies Cadre keeps. Up to 0.7.0, it was the default for all collections. */
 export const MAX_ENTRIES = 2000;
 /** Upper limit for `maxEntries`. */
 const MAX_ENTRIES_LIMIT = 1_000_000;
@@ -135,7 +140,7 @@ export class ReplicaState {
   apply(
     operation: Operation,
     now: number,
-    maxEntries: number = MAX_ENTRIES,
+    maxEntries: number = operation.maxEntries ?? Infinity,
     isConcurrent: (sibling: Sibling) => boolean = () => operation.concurrent === true,
   ): Knowledge | undefined {
     const { type, name } = operation;
@@ -219,11 +224,13 @@ export function isMaxEntries(value: unknown): value is number {
 /** Returns `candidate` as an operation. Throws InputInvalid, which names the field. */
 export function checkOperation(candidate: unknown): Operation {
   if (!isRecord(candidate)) throw inputInvalid('an operation on knowledge', 'an object', candidate);
-  const { type, name } = candidate;
+  const { type, name, maxEntries } = candidate;
   if (!isCrdtName(type)) throw inputInvalid('`type`', `one of ${CRDT_NAMES.join(', ')}`, type);
   if (typeof name !== 'string' || name.length > NAME_MAXIMUM_LENGTH) {
     throw inputInvalid('`name`', `a text of at most ${NAME_MAXIMUM_LENGTH} characters`, name);
   }
+  if (maxEntries !== undefined && !isMaxEntries(maxEntries))
+    throw inputInvalid('`maxEntries`', MAX_ENTRIES_EXPECTED, maxEntries);
   const [problem] = typeOf(type).problems(candidate);
   if (problem === undefined) return candidate as unknown as Operation;
   throw new CadreError('InputInvalid', `${fieldMessage(candidate, problem)} (${type} "${name}")`);

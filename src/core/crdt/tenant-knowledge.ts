@@ -15,12 +15,10 @@ import type { CrdtName } from './types';
 /** Limit of a tenant's knowledge, in bytes of JSON. It leaves room for the keys and times of 4 MiB of values. */
 export const TENANT_MAXIMUM_BYTES = 5 * 1024 * 1024;
 
-/** An operation in the task of a tenant. Its step records the fields, so a deployment cannot change them. */
+/** An operation in the task of a tenant. Its step records the field, so a deployment cannot change it. */
 export type TenantOperation = Operation & {
   /** Present if all tenants share the name, so the team gets the operation. */
   readonly isShared?: true;
-  /** The `maxEntries` of the agent. Default: no entry is dropped. */
-  readonly maxEntries?: number;
 };
 
 /** The types in which a write never hides the age of another entry. */

@@ -12,7 +12,7 @@ const DEPTH_MAXIMUM = 16;
 const OBJECTS_MAXIMUM = 50_000;
 
 /** `defineAgent` derives these from `policy`, `compensation` and `memory`, and fills in defaults. */
-const RESOLVED_FIELDS = ['resolvedPolicy', 'replicas', 'maxEntries', 'breakerSettings'];
+const RESOLVED_FIELDS = ['resolvedPolicy', 'replicas', 'breakerSettings'];
 /** The fields that count if a tool is an instance of a class. */
 const TOOL_FIELDS = [
   'description',

@@ -105,10 +105,16 @@ async function save(
 function makeRequest({ state, startedAt }: TaskRecord, reason: FailureInfo | undefined): RememberRequest {
   const completes = reason === undefined;
   const whole = rememberRequest(state) as RememberRequest;
-  const request = completes || mayContinue(state, reason) ? whole : withoutRowSaves(whole);
+  const isAtBudget = !completes && mayContinue(state, reason);
+  const request = completes || isAtBudget ? whole : withoutRowSaves(whole);
   const isCancelled = !completes && state.cancellation !== undefined;
   const isLast = state.saving?.isSkipped === true || isCancelled || !savesKnowledge(request);
-  return { ...request, ...(completes && { completion: { startedAt } }), ...(isLast && { isLast }) };
+  return {
+    ...request,
+    ...(completes && { completion: { startedAt } }),
+    ...(isAtBudget && { mayContinue: true }),
+    ...(isLast && { isLast }),
+  };
 }
 
 /** Records the outcome of one try. Returns its failure if the task has to react. */

@@ -119,7 +119,7 @@ describe('room in a replica', () => {
     const { memory } = memoryOf(REPLICA_MAXIMUM_BYTES);
     await expect(memory.checkRoom(research, 'a/run', [note(0, 6000)], open)).resolves.toBeUndefined();
     await expect(
-      memory.checkRoom({ ...research, maxEntries: 160 }, 'a/run', [note(160, 10)], open),
+      memory.checkRoom(research, 'a/run', [{ ...note(160, 10), maxEntries: 160 }], open),
     ).resolves.toBeUndefined();
     const current = saved.copy('');
     current.apply(note(0, 10), 2);

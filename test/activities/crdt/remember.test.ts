@@ -24,7 +24,7 @@ const research = defineAgent({
   description: 'finds',
   input: z.unknown(),
   output: z.unknown(),
-  memory: { replicas: 3, maxEntries: 50 },
+  memory: { replicas: 3 },
   act: () => null,
 });
 const agents = new Map([[research.name, research]]);
@@ -60,7 +60,7 @@ describe('remember', () => {
           version: 1,
           id: 'order-42/run',
           task: 'order-42',
-          maxEntries: 50,
+          keepsEntries: true,
           whole: true,
           decisions: [
             { ...decision('x'), task: 'order-42', step: 'a' },
@@ -165,12 +165,7 @@ describe('remember', () => {
   test('treats an agent that this worker does not know as one with a single replica', async () => {
     const { replicas, remember } = stage();
     await remember(request([{ step: 'a', knowledge: { value: [counted(1)] } }], 'stranger'));
-    expect(replicas.told).toEqual([
-      {
-        member: 'stranger',
-        message: expect.not.objectContaining({ maxEntries: expect.anything() as unknown }) as unknown,
-      },
-    ]);
+    expect(replicas.told).toMatchObject([{ member: 'stranger' }]);
   });
 
   test('sends a message to each agent of the task', async () => {

@@ -93,6 +93,7 @@ test('a completed task sends each agent its decisions and knowledge', () => {
                   set: 'order-42/choose',
                   value: { choice: 'yes', by: 'quorum', term: 8 },
                   term: 8,
+                  maxEntries: 2000,
                 },
               ],
             },

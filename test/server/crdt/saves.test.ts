@@ -348,7 +348,7 @@ describe('if a replica becomes full after the steps', () => {
     (gate: string): Act =>
     () => (gates.open(`at ${gate}`), gates.pass(gate));
 
-  test('the task fails and is undone, one past its pivot waits, and only the large row of a batch fails', async () => {
+  test('the task fails and is undone, one past its pivot or at its budget waits, and only the large row of a batch fails', async () => {
     const warn = jest.spyOn(Runtime.instance().logger, 'warn');
     const failing = await start('jo', [
       ['booker', adds('lost', 8)],
@@ -363,6 +363,12 @@ describe('if a replica becomes full after the steps', () => {
       ],
       { hasPivot: true },
     );
+    const limitedSteps = numbered([
+      ['writer', adds('paid', 8)],
+      ['reader', waits('d')],
+      ['reader', () => 'continued'],
+    ]);
+    const limited = await cadre.client.start('work', { steps: limitedSteps }, { budget: { steps: 2 } });
     // The large row ends first, while the range still runs.
     const rows: Steps[] = [
       [['booker', adds('large', 8)]],
@@ -377,14 +383,14 @@ describe('if a replica becomes full after the steps', () => {
       rows: rows.map((steps) => ({ steps: numbered(steps) })),
     });
     const results = resultsOf(batch);
-    for (const gate of ['a', 'b', 'c']) await gates.pass(`at ${gate}`);
+    for (const gate of ['a', 'b', 'c', 'd']) await gates.pass(`at ${gate}`);
     await run(
       'nobody',
       Array.from({ length: 18 }, (_, part) => ['writer', adds(`filler ${part}`, 8)]),
     );
     await until(async () => (await cadre.client.knowledge.check()).agree);
 
-    for (const gate of ['a', 'b', 'c']) gates.open(gate);
+    for (const gate of ['a', 'b', 'c', 'd']) gates.open(gate);
     await expect(failing.result()).rejects.toMatchObject({ type: 'KnowledgeFull' });
     expect([
       undone.includes(failing.id),
@@ -403,7 +409,8 @@ describe('if a replica becomes full after the steps', () => {
       0,
     ]);
 
-    expect(await waitingTask(pivoted.id)).toMatchObject({ failure: { type: 'KnowledgeFull' } });
+    for (const { id } of [pivoted, limited])
+      expect(await waitingTask(id)).toMatchObject({ failure: { type: 'KnowledgeFull' } });
     await run('nobody', [
       ['writer', clears('filler 0')],
       ['writer', clears('filler 1')],
@@ -411,6 +418,10 @@ describe('if a replica becomes full after the steps', () => {
     await pivoted.resolve('knowledge', 'retry');
     await pivoted.result();
     expect(await sizeOf('late')).toBe(8);
+    await limited.resolve('knowledge', 'retry');
+    await expect(limited.result()).rejects.toMatchObject({ type: 'BudgetReached' });
+    expect(await (await limited.resume({ budget: { steps: 3 } })).result()).toBe('continued');
+    expect(await sizeOf('paid')).toBe(8);
     expect(
       warn.mock.calls.map(([message]) => message).filter((message) => message.includes('% full')),
     ).toEqual([

@@ -32,7 +32,9 @@ export interface Remember {
   readonly task: string;
   readonly decisions: readonly RememberedDecision[];
   readonly operations: readonly Operation[];
-  /** Maximum number of entries per collection. Default 2,000. */
+  /** Present if only an operation's own `maxEntries` drops entries. Absent in messages up to 0.7.0. */
+  readonly keepsEntries?: true;
+  /** Maximum number of entries per collection in a message without `keepsEntries`. Default 2,000. */
   readonly maxEntries?: number;
   /** Present if the replica must apply all operations or none. Otherwise it leaves out those that do not fit. */
   readonly whole?: true;
@@ -141,7 +143,7 @@ function read<Message>(
 }
 
 function rememberOf(message: Record<string, unknown>): Remember {
-  const { id, task, decisions, operations, maxEntries, whole, reversals } = message;
+  const { id, task, decisions, operations, keepsEntries, maxEntries, whole, reversals } = message;
   if (typeof id !== 'string' || id === '') throw inputInvalid('`id`', 'a text', id);
   if (typeof task !== 'string') throw inputInvalid('`task`', "a task's id", task);
   if (!Array.isArray(decisions)) throw inputInvalid('`decisions`', 'a list', decisions);
@@ -156,6 +158,7 @@ function rememberOf(message: Record<string, unknown>): Remember {
     decisions: decisions.map(decisionOf),
     operations: operations.map(checkOperation),
     ...omitUndefined({ maxEntries }),
+    ...(keepsEntries === true && { keepsEntries }),
     ...(whole === true && { whole }),
     ...(Array.isArray(reversals) && { reversals: reversals.map(reversalOf) }),
   };

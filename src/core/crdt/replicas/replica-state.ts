@@ -11,7 +11,7 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils';
 import { exceeds } from '../causal-context';
 import { dotsAt } from '../handles';
 import { type Knowledge, join, noKnowledge } from '../knowledge';
-import { type Operation, type ReplicaJson, ReplicaState } from '../replica';
+import { MAX_ENTRIES, type Operation, type ReplicaJson, ReplicaState } from '../replica';
 import { type KeyReversal, type Reversal, applyReversals, trackKeys } from '../reversal';
 import { valueOf } from '../sibling';
 import { CadreError, type FailureInfo, inputInvalid, isCadreError } from '../../errors/failures';
@@ -235,7 +235,8 @@ export function rereadAgent(state: AgentState, at: number): Evolved {
 function remember(state: AgentState, { read, message, at }: AgentEvent & { type: 'remembered' }): Evolved {
   if (read.kind === 'unknown') return keepUnread(state, { at, kind: 'remember', message });
   if (read.kind === 'malformed') return refuse(state, { at, from: '', why: read.why });
-  const { id, task: from, decisions, operations, maxEntries, whole, reversals } = read.message;
+  const { id, task: from, decisions, operations, whole, reversals } = read.message;
+  const maxEntries = findCommonLimit(read.message);
   if (hasCounted(state, id)) return { state };
   const ids = [...state.ids, shortHash(id)].slice(-IDS_KEPT);
   if (reversals !== undefined) return reverse({ ...state, ids }, id, reversals, { at, from });
@@ -255,20 +256,26 @@ function remember(state: AgentState, { read, message, at }: AgentEvent & { type:
   return { ...written, applied: { id, reversals: listReversals() } };
 }
 
+/** Returns the limit of entries for all operations of a message. Only those of earlier releases have one. */
+function findCommonLimit({ keepsEntries, maxEntries = MAX_ENTRIES }: Remember): number | undefined {
+  return keepsEntries ? undefined : maxEntries;
+}
+
 /** Returns true if the replica has received the message `id`, and still knows that. */
 export function hasCounted({ ids }: AgentState, id: string): boolean {
   return ids.includes(shortHash(id));
 }
 
 /** Returns the reason why the replica cannot apply all operations. If that is in doubt, it tries them on a copy. */
-function findRefusal(state: AgentState, { operations, maxEntries }: Remember, at: number): unknown {
+function findRefusal(state: AgentState, message: Remember, at: number): unknown {
   const { replica, member } = state;
+  const { operations } = message;
   const growth = growthOf(operations);
   const bytes = measure(state, growth, REPLICA_MAXIMUM_BYTES);
   if (bytes + growth <= REPLICA_MAXIMUM_BYTES && !mayOverflow(replica, operations)) return undefined;
   const trial = replica.copy(replica.id);
   try {
-    for (const operation of operations) trial.apply(operation, at, maxEntries);
+    for (const operation of operations) trial.apply(operation, at, findCommonLimit(message));
   } catch (error) {
     return error;
   }

@@ -3,7 +3,8 @@
  *
  * 1. A save has one *target*: the replica of an agent, the knowledge of a tenant, or the memory of a user. It leaves a
  *    *receipt* in the artifact store, with the operations that take it back.
- * 2. A save that fails waits for a person. If a replica is full, the task fails instead, unless it has passed its pivot.
+ * 2. A save that fails waits for a person. If a replica is full, the task fails instead, unless it has passed its pivot
+ *    or may continue with a larger budget.
  */
 import { isDiscarded } from '../../delegation/call-tree';
 import type { FailureInfo, FailureType } from '../../errors/failures';

@@ -7,7 +7,7 @@ export interface LogAddition {
   readonly append: Json;
 }
 
-/** A log that keeps its newest entries, sorted by hybrid time. */
+/** A log, sorted by hybrid time. */
 export const appendLog: CrdtType<LogAddition, Json[]> = {
   problems: (operation) =>
     isRecord(operation) ? valueProblems('append', operation['append']) : [[[], 'an operation']],

@@ -22,7 +22,7 @@ export interface SetAddition {
 }
 
 /**
- * A set without removal. Old values are only dropped if there are too many. Adding an existing value does
+ * A set without removal. Only `maxEntries` drops old values. Adding an existing value does
  * nothing.
  */
 export const gSet: CrdtType<SetAddition, Json[]> = {

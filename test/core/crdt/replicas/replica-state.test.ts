@@ -146,7 +146,16 @@ describe('knowledge from a task', () => {
     expect(told(state, message).remembered).toBe(5002);
   });
 
-  test('is limited to the number of entries that the message names', () => {
+  test.each<[string, Partial<Remember>, Partial<Operation>, number]>([
+    ['all entries by default', { keepsEntries: true }, {}, 2001],
+    ['the entries that its operations allow', { keepsEntries: true }, { maxEntries: 5 }, 5],
+    ['2,000 entries after the message of an earlier release', {}, {}, 2000],
+  ])('has %s', (_entries, fields, limit, expected) => {
+    const operations = Array.from({ length: 2001 }, (_, n) => ({ ...found(`${n}`), ...limit }) as Operation);
+    expect(facts(told(anAgent(), remember({ operations, whole: true, ...fields })))).toHaveLength(expected);
+  });
+
+  test('is limited to the number of entries that the message of an earlier release names', () => {
     const operations = ['a', 'b', 'c'].map(found);
     expect(facts(told(anAgent(), remember({ operations, maxEntries: 2 })))).toEqual(['b', 'c']);
   });

@@ -32,6 +32,8 @@ export const research = defineAgent({
   input: researchInput,
   output: shardFindingsSchema,
   policy: { startToClose: '30 minutes' },
+  // Each question adds findings, and nothing relies on the old ones.
+  memory: { maxEntries: 2000 },
   async act(request, context) {
     const findings = await findInShard(request, context);
     recordFindings(findings, context);

@@ -18,6 +18,7 @@ export function modelResearch(model: string, fallback: string) {
     input: researchInput,
     output: research.output,
     skills: research.skills,
+    memory: { ...research.memory },
     policy: modelPolicy(model, { startToClose: '30 minutes', onOpen: { fallback } }),
     async act(request, context) {
       const findings = await findInShard(request, context);
