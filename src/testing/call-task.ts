@@ -75,18 +75,24 @@ export async function callTask<Task extends TypedTask>(
     functions: new FunctionCache(undefined, REPLAYED_CALLS),
     recordOfRow: (name) => log.rowOf(name),
   });
-  let outcome: LocalOutcome | undefined;
-  try {
+  const runAndSave = async (): Promise<LocalOutcome> => {
     await turn.take(log.state);
-    outcome = await executeRun(run, log.state, full, signal);
-  } finally {
-    turn.release();
-    // The rows of maps have saved already.
-    await saves.takeBack(log.state, (outcome?.kind === 'completed' ? selectGivenUp : selectAll)(log.state));
-  }
-  const request = outcome.kind === 'blocked' ? undefined : rememberRequest(log.state);
-  const isCompleted = outcome.kind === 'completed';
-  if (request !== undefined) await saves.save(isCompleted ? request : withoutRowSaves(request), isCompleted);
+    const startedAt = Date.now();
+    let ended: LocalOutcome | undefined;
+    try {
+      ended = await executeRun(run, log.state, full, signal);
+    } finally {
+      // The rows of maps have saved already.
+      await saves.takeBack(log.state, (ended?.kind === 'completed' ? selectGivenUp : selectAll)(log.state));
+    }
+    const request = ended.kind === 'blocked' ? undefined : rememberRequest(log.state);
+    const isCompleted = ended.kind === 'completed';
+    if (request !== undefined)
+      await saves.save(isCompleted ? request : withoutRowSaves(request), isCompleted, startedAt);
+    return ended;
+  };
+  // The next task of the queue must see this one's changes.
+  const outcome = await runAndSave().finally(() => turn.release());
   if (outcome.kind !== 'completed') throw outcomeError(log.state, outcome);
   local.checkApprovals(log.state);
   const { warnings } = warningsField(log.state);

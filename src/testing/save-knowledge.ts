@@ -26,17 +26,19 @@ export class LocalSaves {
     this.dependencies = { agents: new Map(), artifacts, replicas: replicasOf(team), agentsAtOnce: 1 };
   }
 
+  /** `startedAt`: the start of the task, in ms since 1970. */
   async save(
-    steps: Pick<RememberRequest, 'agents' | 'undone' | 'earlier' | 'replaced' | 'restored' | 'spare'>,
+    steps: Pick<RememberRequest, 'agents' | 'undone' | 'earlier' | 'replaced' | 'restored' | 'spare' | 'rowSaves'>,
     isCompleted: boolean,
+    startedAt?: number,
   ): Promise<RememberOutcome> {
     const completed = isCompleted ? { completion: { startedAt: Infinity } } : {};
-    const { agents, undone, earlier, replaced, restored, spare } = steps;
+    const { agents, undone, earlier, replaced, restored, spare, rowSaves } = steps;
     const request = {
       root: randomUUID(),
       task: '',
       agents,
-      ...omitUndefined({ undone, earlier, replaced, restored, spare }),
+      ...omitUndefined({ undone, earlier, replaced, restored, spare, rowSaves, startedAt }),
       ...completed,
     };
     const outcome = (await saveTask(this.dependencies, request)) as RememberOutcome;

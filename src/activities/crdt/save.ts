@@ -13,6 +13,7 @@ import {
 import type { Applied } from '../../core/crdt/replicas/replica-state';
 import { type Member, memberFor } from '../../core/crdt/replicas/members';
 import type { Replicas } from '../../core/crdt/replicas/replicas';
+import { joinConcurrentWrites } from '../../core/crdt/concurrent-values';
 import { mergeOperations } from '../../core/crdt/merge-operations';
 import type { Operation } from '../../core/crdt/replica';
 import { type KeyReversal, addressOf, isReversible, reverseCounters } from '../../core/crdt/reversal';
@@ -109,7 +110,7 @@ export function joinParts(parts: readonly OfRow<Learned>[]): Learned {
   const operations = parts.flatMap((part) => part.operations);
   return {
     decisions: parts.flatMap(({ decisions }) => decisions),
-    operations: parts[0]?.row === undefined ? operations : mergeOperations(operations),
+    operations: parts[0]?.row === undefined ? operations : mergeOperations(joinConcurrentWrites(operations)),
   };
 }
 

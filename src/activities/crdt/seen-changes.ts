@@ -73,7 +73,8 @@ export class SeenChanges {
     const { learned, causes } = view;
     const saw = causes?.saw ?? Math.max(0, ...learned.map(({ at }) => at + 1));
     const mapView = causes?.ofMap && (await steps.load(causes.ofMap));
-    const completed = await loadCompleted(steps, view, saw, later);
+    const undone = new Set(causes?.hidden?.map(({ at }) => at));
+    const completed = (await loadCompleted(steps, view, saw, later)).filter(({ at }) => !undone.has(at));
     const spare = causes && selectSpare(causes, completed);
     return new SeenChanges({
       saw,
@@ -116,6 +117,7 @@ export class SeenChanges {
     const own = reader && {
       ...this.viewpoint,
       sawSaved,
+      hidden: this.parts.hidden,
       at: Infinity,
       id: reader.id,
       operations: reader.operations,
@@ -161,20 +163,21 @@ export class SeenChanges {
     const seen = this.parts.completed.filter(
       (step) => step.isSeenAtStart || isSeenInRound(step.at) || isSavedInParallel(step),
     );
-    return seen.map(({ at, saw, id, callers, changes, users, saved, sawSaved }) => {
+    return seen.map(({ at, saw, id, callers, changes, users, saved, sawSaved, hidden: unseen }) => {
       const isDeleted = user !== undefined && users?.[user]?.deletedAt !== deletedAt;
       const isSaved = saved === 'all' || (saved === 'team' && user === undefined);
       const operations = isDeleted ? [] : selectOwn(changes, user);
-      return { at, saw, id, callers, isSaved, operations, ...(user === undefined && { sawSaved }) };
+      const viewpoint = { at, saw, id, callers, hidden: unseen, ...(user === undefined && { sawSaved }) };
+      return { ...viewpoint, isSaved, operations };
     });
   }
 
   private listCallers({ user, deletedAt }: Owner): StepOperations[] {
     const { callers } = this.parts;
-    return callers.map(({ step, saw, chains }, depth) => {
+    return callers.map(({ step, saw, hidden, chains }, depth) => {
       const standing = chains.filter((chain) => chain.deletedAt === deletedAt);
       const operations = standing.flatMap(({ changes }) => selectOwn(changes, user));
-      return { at: Infinity, saw, id: step, callers: listRounds(callers.slice(0, depth)), operations };
+      return { at: Infinity, saw, hidden, id: step, callers: listRounds(callers.slice(0, depth)), operations };
     });
   }
 }

@@ -16,7 +16,8 @@ export type Reading<M extends Mode, Value> = M extends 'now' ? Value : Promise<V
 export interface Port<M extends Mode> {
   /** Throws InputInvalid if the operation is invalid. */
   write(operation: Operation): void;
-  read<Value>(place: Place, value: (entries: Entries) => Value): Reading<M, Value>;
+  /** `key`: present if the result shows only the values under this key of a map. */
+  read<Value>(place: Place, value: (entries: Entries) => Value, key?: string): Reading<M, Value>;
   /** Removes the entry under `key`. Returns true if there was one. */
   remove(place: Place & { type: 'orSet' | 'lwwMap' | 'orMap' }, key: string): Reading<M, boolean>;
   /** Receives the error for an invalid argument, before it is thrown. */
@@ -128,7 +129,7 @@ export function knowledgeOf<M extends Mode>(port: Port<M>): KnowledgeOf<M> {
     growOnlySet: (name) => setOf(port, { type: 'gSet', name }),
     map: (name) => ({
       ...mapOf(port, { type: 'orMap', name }),
-      getAll: (key) => port.read({ type: 'orMap', name }, (entries) => (entries.get(key) ?? []).map(valueOf)),
+      getAll: (key) => port.read({ type: 'orMap', name }, (entries) => (entries.get(key) ?? []).map(valueOf), key),
       value: () => port.read({ type: 'orMap', name }, CRDT_TYPES.orMap.value),
     }),
     lastWriteMap: (name) => ({
@@ -205,6 +206,6 @@ function mapOf<M extends Mode>(
       port.read(place, (entries) => {
         const siblings = entries.get(key);
         return siblings === undefined ? undefined : valueOf(read(siblings));
-      }),
+      }, key),
   };
 }

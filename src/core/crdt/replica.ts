@@ -28,6 +28,7 @@ import {
   since,
 } from './knowledge';
 import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from './knowledge-json';
+import { type Replaceable, type SavedRead, selectIrreplaceable } from './replaceable';
 import type { Entries, Sibling } from './sibling';
 import { CRDT_NAMES, CRDT_TYPES, type CrdtName, type OperationOf, type ValueOf, isCrdtName } from './types';
 
@@ -39,6 +40,16 @@ export type Operation = Place &
      * @internal
      */
     readonly concurrent?: true;
+    /**
+     * Present if the agent had read the key. The task's save turns it into `replaces`.
+     * @internal
+     */
+    readonly read?: SavedRead;
+    /**
+     * The saved values that the write replaces, in the types that keep concurrent values. Default: all.
+     * @internal
+     */
+    readonly replaces?: Replaceable;
     /**
      * The collection then keeps at most this number of entries. Default: no entry is dropped.
      * @internal
@@ -135,24 +146,20 @@ export class ReplicaState {
    * Applies an operation at `now` (ms since 1970). Check the operation with {@link checkOperation} first.
    * Returns the operation's delta, or undefined if it changes nothing, such as removing a missing entry.
    * Throws InputInvalid if a counter would exceed its maximum. `isConcurrent` selects the values under the
-   * written key that stay next to the new one, in the types that keep several.
+   * written key that stay next to the new one. Default: as the operation says.
    */
   apply(
     operation: Operation,
     now: number,
     maxEntries: number = operation.maxEntries ?? Infinity,
-    isConcurrent: (sibling: Sibling) => boolean = () => operation.concurrent === true,
+    isConcurrent: ((sibling: Sibling) => boolean) | undefined = selectConcurrent(operation),
   ): Knowledge | undefined {
     const { type, name } = operation;
     const dot = [this.id, nextCounter(this.context, this.id)] as const;
     const entries = entriesAt(this.knowledge, { type, name }) ?? NO_ENTRIES;
     const effect = typeOf(type).effect(entries, operation, { dot, maxEntries });
     if (effect === undefined) return undefined;
-    return this.write(
-      { type, name },
-      keepsConcurrent(operation) ? keeping(effect, isConcurrent) : effect,
-      now,
-    );
+    return this.write({ type, name }, isConcurrent ? keeping(effect, isConcurrent) : effect, now);
   }
 
   /**
@@ -207,6 +214,12 @@ const NO_ENTRIES: Entries = new Map();
 /** Returns true for the types whose readers get all concurrent values of a key. */
 export function keepsConcurrent({ type }: Place): boolean {
   return type === 'orMap' || type === 'mvRegister';
+}
+
+/** Returns undefined if the operation replaces all values under its key. */
+function selectConcurrent(operation: Operation): ((sibling: Sibling) => boolean) | undefined {
+  if (!keepsConcurrent(operation)) return undefined;
+  return operation.concurrent ? () => true : operation.replaces && selectIrreplaceable(operation.replaces);
 }
 
 function keeping(effect: EntryChange, stays: (sibling: Sibling) => boolean): EntryChange {

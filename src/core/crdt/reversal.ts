@@ -13,8 +13,8 @@ import { elementKey, isRemoval } from './collection';
 import type { EntryChange } from './crdt-type';
 import type { HybridTime } from './hybrid-clock';
 import { type Knowledge, type Place, join, noKnowledge } from './knowledge';
-import type { Operation, ReplicaState } from './replica';
-import { type Sibling, isSameDot, valueOf } from './sibling';
+import { type Operation, type ReplicaState, keepsConcurrent } from './replica';
+import { type Sibling, isSameDot, newest, valueOf } from './sibling';
 
 export type Reversal = CounterReversal | KeyReversal;
 
@@ -24,7 +24,10 @@ export interface KeyReversal extends Place {
   readonly key: string;
   /** The dots and times of the saved writes. Their values are null. */
   readonly written: readonly Sibling[];
-  /** The values that these writes replaced. */
+  /**
+   * The values that return if the key becomes empty: those that these writes replaced, and the newest one that stayed.
+   * If that one was undone first, it leads to the values that it had replaced.
+   */
   readonly replaced: readonly Sibling[];
   /** Present if all restored copies of a write go. Two undos can each restore it. Earlier releases remove one copy. */
   readonly allCopies?: true;
@@ -41,7 +44,7 @@ export function addressOf(one: Operation | KeyReversal): string | undefined {
   return key === undefined ? undefined : JSON.stringify([one.type, one.name, key]);
 }
 
-function keyOf(operation: Operation): string | undefined {
+export function keyOf(operation: Operation): string | undefined {
   if (isRemoval(operation)) return operation.remove;
   if ('add' in operation) return operation.type === 'orSet' ? elementKey(operation.add) : undefined;
   if ('set' in operation) return operation.set;
@@ -71,9 +74,11 @@ export function trackKeys(replica: ReplicaState, operations: readonly Operation[
     [...keys.values()].flatMap(({ before, isForgotten, ...at }) => {
       const after = replica.entries(at).get(at.key) ?? [];
       const written = without(after, before).map(withoutValue);
-      return written.length === 0
-        ? []
-        : [{ ...at, written, replaced: isForgotten ? [] : without(before, after) }];
+      if (written.length === 0) return [];
+      const replaced = without(before, after);
+      const stayed = keepsConcurrent(at) ? without(before, replaced) : [];
+      if (stayed.length > 0) replaced.push(newest(stayed));
+      return [{ ...at, written, replaced: isForgotten ? [] : replaced }];
     });
 }
 

@@ -1,5 +1,6 @@
 /** Describes the unsaved changes to knowledge that happened before a step. Histories store these types, so only add fields. */
 import type { ArtifactReference, Stored } from '../values/stored';
+import type { HiddenStep } from './hidden-step';
 import type { EarlierExecutions, LearnedStep } from './step-changes';
 
 /** The changes that a step, a vote, a map or the aggregator sees in a task that shares knowledge. */
@@ -19,6 +20,8 @@ export interface Causes {
   /** The latest artifacts of type {@link ReplacedKeys}. They lead to all others. */
   readonly replaced?: readonly ArtifactReference[];
   readonly spare?: SpareSteps;
+  /** The completed steps that it never sees, because they were undone before it started. */
+  readonly hidden?: readonly HiddenStep[];
   /** In a row of a map, the view of the map's step. */
   readonly ofMap?: Stored<MapView>;
 }
@@ -49,6 +52,8 @@ export interface HandedChanges {
   readonly round: number;
   /** Number of steps that the caller saw at its start. */
   readonly saw: number;
+  /** The completed steps that the caller has not seen. */
+  readonly hidden?: readonly HiddenStep[];
   readonly changes: readonly ChangeChain[];
 }
 
@@ -59,13 +64,6 @@ export interface Round {
   readonly saw: number;
   /** Number of maps below the caller that had ended. Their rows have saved, so the round reads again. Default 0. */
   readonly maps?: number;
-}
-
-/** A completed step below a caller whose work was given up. The caller does not see it in the rounds `from` to before `until`. */
-export interface HiddenStep {
-  readonly at: number;
-  readonly from: number;
-  readonly until?: number;
 }
 
 /** The steps that a caller sees after round 0. */

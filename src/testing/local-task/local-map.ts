@@ -95,6 +95,7 @@ class LocalRows {
 
   async run(): Promise<MapOutcome> {
     const { map, signal, dependencies } = this;
+    const startedAt = Date.now();
     const planner = dependencies.makePlanner(map.batch, batchRoot(map.id, map.batch));
     await mapConcurrently([...this.records.entries()], map.batch.atOnce, async ([index, record]) => {
       if (signal.aborted || this.failure?.short !== undefined) return;
@@ -110,7 +111,7 @@ class LocalRows {
         else if (!signal.aborted) this.ended.push({ ...base, kind: 'failed', failure });
       }
     });
-    await this.saveEnded();
+    await this.saveEnded(startedAt);
     const report = await this.reportSaved();
     if (signal.aborted) return { ...report, cancelled: true };
     if (this.failure !== undefined) return { ...report, failure: { ...this.failure, began: true } };
@@ -131,11 +132,11 @@ class LocalRows {
   }
 
   /** As in a batch, rows do not see each other's changes. */
-  private async saveEnded(): Promise<void> {
+  private async saveEnded(startedAt: number): Promise<void> {
     for (const { row, kind } of this.ended.toSorted((a, b) => a.row - b.row)) {
       const record = this.records[row - 1] as RunRecord;
       const request = rememberRequest(record.state);
-      const outcome = request && (await this.dependencies.saves?.save(request, kind === 'completed'));
+      const outcome = request && (await this.dependencies.saves?.save(request, kind === 'completed', startedAt));
       if (outcome !== undefined) record.record({ events: [saveEvent(record.state, outcome)] });
     }
   }

@@ -111,6 +111,7 @@ function makeRequest({ state, startedAt }: TaskRecord, reason: FailureInfo | und
   const isLast = state.saving?.isSkipped === true || isCancelled || !savesKnowledge(request);
   return {
     ...request,
+    startedAt,
     ...(completes && { completion: { startedAt } }),
     ...(isAtBudget && { mayContinue: true }),
     ...(isLast && { isLast }),

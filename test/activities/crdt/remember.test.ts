@@ -261,7 +261,7 @@ describe('remember', () => {
       let state = newAgent('cadre', 'research', 'research:1');
       for (const { message } of replicas.told) state = evolveAgent(state, rememberedEvent(message, 1)).state;
       expect(state).toMatchObject({ remembered: 3, decided: 2, refused: 0 });
-      expect(state.replica.value('orSet', 'facts')).toEqual(facts.slice(-50));
+      expect(state.replica.value('orSet', 'facts')).toEqual(facts);
     });
   });
 

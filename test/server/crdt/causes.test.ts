@@ -4,6 +4,7 @@ import { type AgentContext, ApplicationFailure, defineTask } from '../../../src'
 import type { RunContext } from '../../../src/activities/run/run-context';
 import { agent } from '../../support/agents';
 import { Gates } from '../../support/gates';
+import { SOAK } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 type Act = (context: AgentContext) => unknown;
@@ -17,6 +18,7 @@ const play = (input: unknown, context: AgentContext) => (scripts[input as number
 
 const lead = agent('lead', play);
 const clerk = agent('clerk', play);
+const booker = agent('booker', play, { compensate() {} });
 const aggregator = agent('aggregator', (_input, { knowledge }) => knowledge.register(user).value());
 const taskNamed = (name: string, options = {}) =>
   defineTask({
@@ -38,7 +40,7 @@ let orders = 0;
 let reads: { shipping: unknown[]; checking: unknown[] };
 
 beforeAll(async () => {
-  cadre = await startServerCadre([lead, clerk, aggregator], { tasks: [work, hidden] as never });
+  cadre = await startServerCadre([lead, clerk, booker, aggregator], { tasks: [work, hidden] as never });
 });
 afterAll(() => (gates.openAll(), cadre.close()));
 beforeEach(() => {
@@ -324,6 +326,149 @@ test('the values of a lead return if its delegate fails', async () => {
   const script = leading(({ call }) => call(lead, fails).catch(() => null));
   await complete(({ call }) => call(lead, script));
   expect([reads.checking, await readSaved()]).toEqual([[both(OPEN)], both(OPEN)]);
+});
+
+test.each([
+  ['does not see the changes of a call that was undone', booker, OPEN],
+  ['sees those of a call whose effect stays', clerk, SHIPPED],
+])('a second try %s', async (_sees, shipper, expected) => {
+  const fails = act(({ call }) => call(shipper, ships).then(() => Promise.reject(broken())));
+  await complete(async ({ call }) => {
+    await call(lead, opens);
+    await call(lead, fails).catch(() => null);
+    await call(clerk, checks);
+  });
+  expect(reads.checking).toEqual([both(expected)]);
+});
+
+test('a lead does not replace the values of a failed call, which it has not seen', async () => {
+  const fails = act(({ call }) => call(clerk, ships).then(() => Promise.reject(broken())));
+  const script = act(async (context) => {
+    await context.call(lead, fails).catch(() => null);
+    write(context, 'cancelled');
+  });
+  await complete(async ({ call }) => [await call(lead, script), await call(clerk, checks)]);
+  expect(reads.checking).toMatchObject([both({ status: 'cancelled', values: ['shipped', 'cancelled'] })]);
+  expect(await readSaved()).toMatchObject(both({ status: 'cancelled', values: ['cancelled'] }));
+});
+
+describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a map %j', (scope) => {
+  const writes = (status: string) => act((context) => write(context, status));
+  const saveAlone = async (status: string): Promise<Task> => {
+    const script = writes(status);
+    const task = await start(({ call }) => call(clerk, script));
+    await task.result();
+    return task;
+  };
+  const pause = (): Promise<void> => (gates.open(`at ${user}`), gates.pass(user));
+  const pauses = act(pause);
+  const rowOf = (script: number) => run(({ call }) => call(clerk, script));
+  /** Returns two rows that write "a" and "b" while both run. */
+  const makeParallelRows = (name: string) =>
+    [
+      ['a', 'b'],
+      ['b', 'a'],
+    ].map(([own = '', other = '']) =>
+      rowOf(
+        act(async (context) => {
+          gates.open(`${user} ${name} ${own}`);
+          await gates.pass(`${user} ${name} ${other}`);
+          write(context, own);
+        }),
+      ),
+    );
+  const expectValues = async (...expected: string[]): Promise<void> => {
+    const saved = (await readSaved()) as (typeof OPEN)[];
+    expect(saved.map(({ values }) => values.toSorted())).toEqual(both(expected));
+  };
+  const runBatch = async (rows: object[]): Promise<void> => {
+    const batch = await cadre.client.batch({ task: 'work', rows, context: { user } as never, ...scope });
+    for await (const row of batch) expect(row.kind).toBe('completed');
+  };
+  /** Saves "other" while `slow` pauses. */
+  const overtake = async (slow: Promise<unknown>): Promise<Task> => {
+    await gates.pass(`at ${user}`);
+    const other = await saveAlone('other');
+    gates.open(user);
+    await slow;
+    return other;
+  };
+  const mine = writes('mine');
+  const blind: Run = async ({ call }) => [await call(lead, pauses), await call(lead, mine)];
+  const inOneStep = (script: Act) => {
+    const number = act(script);
+    return complete(({ call }) => call(lead, number));
+  };
+
+  beforeEach(async () => {
+    ofTenant = scope;
+    await saveAlone('old');
+  });
+
+  const slowTasks: [string, () => Promise<unknown>][] = [
+    ['writes without a read', () => complete(blind)],
+    ['is the row of a batch', () => runBatch([run(blind)])],
+    ['hides its steps', () => complete(blind, 'hidden')],
+    [
+      'has read before',
+      () => inOneStep((context) => read(context).then(pause).then(() => write(context, 'mine'))),
+    ],
+    [
+      'has only read another key',
+      () =>
+        inOneStep(async (context) => {
+          await pause();
+          for (const one of ownersOf(context)) await one.map(user).get('price');
+          write(context, 'mine');
+        }),
+    ],
+    [
+      'writes after its own map',
+      () => {
+        const row = rowOf(writes('row'));
+        return complete(async (context) => [(await context.map(work, [row])).completed, await blind(context)]);
+      },
+    ],
+  ];
+  // The other cases differ before the save, where a tenant has the same code as the team.
+  const tested = 'tenant' in scope && !SOAK ? slowTasks.slice(0, 2) : slowTasks;
+
+  test.each(tested)('if another task saves while one %s', async (_slow, slow) => {
+    await overtake(slow());
+    await expectValues('mine', 'other');
+  });
+
+  test('unless a step has read them, which it can do next to an earlier write of its task', async () => {
+    const first = act((context) => read(context).then(() => write(context, 'first')));
+    await overtake(
+      complete(async ({ call }) => [await call(lead, first), await call(lead, pauses), await call(clerk, ships)]),
+    );
+    expect(reads.shipping).toMatchObject([both({ values: ['first', 'other'] })]);
+    await expectValues('shipped');
+  });
+
+  test('of the rows of one batch', async () => {
+    await runBatch(makeParallelRows('batch'));
+    await expectValues('a', 'b');
+  });
+
+  test("of a task's own rows, unless it writes after their map", async () => {
+    const [before, rows] = [makeParallelRows('before'), makeParallelRows('parallel')];
+    await complete(async ({ call, map }) => [(await map(work, before)).completed, await call(lead, mine)]);
+    await expectValues('mine');
+    const besideRows = act((context) => gates.pass(`${user} parallel a`).then(() => write(context, 'mine')));
+    await complete(({ call, map }) => Promise.all([map(work, rows).then(() => null), call(lead, besideRows)]));
+    await expectValues('a', 'b', 'mine');
+  });
+
+  test('and the undo of both tasks restores the value before them', async () => {
+    const slow = await start(blind);
+    const other = await overtake(slow.result());
+    await (await other.undo()).result();
+    await expectValues('mine');
+    await (await slow.undo()).result();
+    await expectValues('old');
+  });
 });
 
 test("a task that fails after a map keeps the team's values that the rows had replaced", async () => {

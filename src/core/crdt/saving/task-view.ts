@@ -1,11 +1,11 @@
 /** Collects the unsaved changes that happened before a step. Every kind of work gets its view here. */
-import { callStep, callersOf } from '../../delegation/call-tree';
+import { callStep, callerState, callersOf } from '../../delegation/call-tree';
 import type { TaskState } from '../../event-log/state';
 import type { Causes, HandedChanges, SpareSteps, TaskView } from '../../task/causes';
 import type { Step } from '../../task/plan';
 import type { ArtifactReference } from '../../values/stored';
 import { omitUndefined } from '../../values/omit-undefined';
-import { listLatestLearned, orderOf, positionOf } from './learned';
+import { listLatestLearned, listUndone, orderOf, positionOf } from './learned';
 import { findHanded } from './rounds';
 
 /** Returns undefined if `step` shares no knowledge. A step that has not started, or is not in the plan, sees all steps. */
@@ -14,7 +14,10 @@ export function collectView(state: TaskState, step: string): TaskView | undefine
   if (learned === undefined) return undefined;
   const callers = listHanded(state, step);
   const replaced = listLatestReplaced(state);
+  const order = orderOf(state, step);
+  const hidden = order === undefined ? listUndone(state) : (order.hidden ?? []);
   const others: Omit<Causes, 'saw'> = {
+    ...(hidden.length > 0 && { hidden }),
     ...(callers.length > 0 && { callers }),
     ...(replaced.length > 0 && { replaced }),
     ...omitUndefined({
@@ -24,7 +27,7 @@ export function collectView(state: TaskState, step: string): TaskView | undefine
     }),
   };
   if (Object.keys(others).length === 0) return { learned };
-  const saw = orderOf(state, step)?.saw ?? state.learning?.count ?? 0;
+  const saw = order?.saw ?? state.learning?.count ?? 0;
   return { learned, causes: { saw, ...others } };
 }
 
@@ -61,7 +64,9 @@ function listHanded(state: TaskState, step: string): HandedChanges[] {
     const { round, changes } = findHanded(state, one) ?? {};
     if (one.call === undefined || changes === undefined) return [];
     const { by } = one.call;
-    return [{ step: by, round: round?.number ?? 0, saw: orderOf(state, by)?.saw ?? 0, changes }];
+    const { saw = 0, hidden: atStart = [] } = orderOf(state, by) ?? {};
+    const hidden = [...atStart, ...(callerState(state, by)?.rounds?.hidden ?? [])];
+    return [{ step: by, round: round?.number ?? 0, saw, changes, ...(hidden.length > 0 && { hidden }) }];
   });
 }
 

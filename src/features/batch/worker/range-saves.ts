@@ -28,6 +28,7 @@ import {
   loadTaskKnowledge,
 } from '../../../activities/crdt/task-knowledge';
 import { jsonBytes } from '../../../core/values/json';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { rowTaskId } from '../../../core/task/rows';
 import {
   type RememberOutcome,
@@ -117,13 +118,14 @@ export class RangeSaves {
   }
 
   private async load(log: RowJournal): Promise<RowSave> {
-    // A row has no recorded start. It is running from its first read of the user's knowledge.
+    // For the deletion of a user's knowledge, a row is running from its first read of it.
     const completed = log.facts.end?.kind === 'completed' ? { completion: { startedAt: Infinity } } : {};
     // The state of a row that an earlier release has started lacks this mark.
     const state = this.keepsTeamKnowledge ? { ...log.state, keepsTeamKnowledge: true as const } : log.state;
     const request = {
       ...(rememberRequest(state) as RememberRequest),
       task: rowTaskId(this.batchId, log.row),
+      ...omitUndefined({ startedAt: log.startedAt }),
       ...completed,
     };
     const learned = await loadTaskKnowledge(request, this.dependencies.artifacts).catch(

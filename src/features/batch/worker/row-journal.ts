@@ -7,6 +7,8 @@ import { telemetry } from '../../../activities/telemetry/telemetry';
  * entry, such as the end of a step and the start of the next. An entry is written only after the one before.
  */
 export class RowJournal extends RowState implements RunRecord {
+  /** The time at which the row began or continued in this run of its batch, in ms since 1970. */
+  startedAt: number | undefined;
   private pending: RowChange | undefined;
   private written: Promise<void> = Promise.resolve();
 
@@ -17,9 +19,11 @@ export class RowJournal extends RowState implements RunRecord {
     private readonly append: (line: () => string) => Promise<void>,
   ) {
     super(entries);
+    this.startedAt = entries[0]?.at;
   }
 
   record(change: RowChange): void {
+    this.startedAt ??= Date.now();
     this.apply(change);
     for (const event of change.events ?? [])
       if (event.type === 'compensationFailed') telemetry.metrics?.compensationFailed(event.agent);
