@@ -28,7 +28,10 @@ export class LocalSaves {
 
   /** `startedAt`: the start of the task, in ms since 1970. */
   async save(
-    steps: Pick<RememberRequest, 'agents' | 'undone' | 'earlier' | 'replaced' | 'restored' | 'spare' | 'rowSaves'>,
+    steps: Pick<
+      RememberRequest,
+      'agents' | 'undone' | 'earlier' | 'replaced' | 'restored' | 'spare' | 'rowSaves'
+    >,
     isCompleted: boolean,
     startedAt?: number,
   ): Promise<RememberOutcome> {

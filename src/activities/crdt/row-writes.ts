@@ -21,7 +21,9 @@ export class RowWrites {
   ): Promise<RowWrites> {
     const found = new RowWrites();
     for (const [map, stored] of saves) {
-      const targets = new Map((await load(artifacts, stored)).map(({ receipt, target }) => [receipt, target]));
+      const targets = new Map(
+        (await load(artifacts, stored)).map(({ receipt, target }) => [receipt, target]),
+      );
       await mapConcurrently([...targets], READS_AT_ONCE, async ([name, target]) => {
         for (const one of (await readReceipt(artifacts, name))?.reversals ?? [])
           if ('written' in one && keepsConcurrent(one)) found.add(map, userOfTarget(target), one);

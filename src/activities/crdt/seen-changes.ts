@@ -177,7 +177,14 @@ export class SeenChanges {
     return callers.map(({ step, saw, hidden, chains }, depth) => {
       const standing = chains.filter((chain) => chain.deletedAt === deletedAt);
       const operations = standing.flatMap(({ changes }) => selectOwn(changes, user));
-      return { at: Infinity, saw, hidden, id: step, callers: listRounds(callers.slice(0, depth)), operations };
+      return {
+        at: Infinity,
+        saw,
+        hidden,
+        id: step,
+        callers: listRounds(callers.slice(0, depth)),
+        operations,
+      };
     });
   }
 }

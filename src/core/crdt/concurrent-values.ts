@@ -34,7 +34,8 @@ export function limitReplacements<Step extends StepOperations>(
       const address = findConcurrentAddress(operation);
       if (address === undefined) continue;
       const writes = seen.get(address) ?? unionOf();
-      for (const more of [decode(operation.read?.shown), ...listRowWrites(step, address)]) addAll(writes, more);
+      for (const more of [decode(operation.read?.shown), ...listRowWrites(step, address)])
+        addAll(writes, more);
       seen.set(address, writes);
     }
   }

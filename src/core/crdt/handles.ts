@@ -129,7 +129,8 @@ export function knowledgeOf<M extends Mode>(port: Port<M>): KnowledgeOf<M> {
     growOnlySet: (name) => setOf(port, { type: 'gSet', name }),
     map: (name) => ({
       ...mapOf(port, { type: 'orMap', name }),
-      getAll: (key) => port.read({ type: 'orMap', name }, (entries) => (entries.get(key) ?? []).map(valueOf), key),
+      getAll: (key) =>
+        port.read({ type: 'orMap', name }, (entries) => (entries.get(key) ?? []).map(valueOf), key),
       value: () => port.read({ type: 'orMap', name }, CRDT_TYPES.orMap.value),
     }),
     lastWriteMap: (name) => ({
@@ -203,9 +204,13 @@ function mapOf<M extends Mode>(
     set: (key, value, { term } = {}) => port.write({ ...place, set: key, value, ...omitUndefined({ term }) }),
     delete: (key) => port.remove(place, key),
     get: (key) =>
-      port.read(place, (entries) => {
-        const siblings = entries.get(key);
-        return siblings === undefined ? undefined : valueOf(read(siblings));
-      }, key),
+      port.read(
+        place,
+        (entries) => {
+          const siblings = entries.get(key);
+          return siblings === undefined ? undefined : valueOf(read(siblings));
+        },
+        key,
+      ),
   };
 }

@@ -136,7 +136,8 @@ class LocalRows {
     for (const { row, kind } of this.ended.toSorted((a, b) => a.row - b.row)) {
       const record = this.records[row - 1] as RunRecord;
       const request = rememberRequest(record.state);
-      const outcome = request && (await this.dependencies.saves?.save(request, kind === 'completed', startedAt));
+      const outcome =
+        request && (await this.dependencies.saves?.save(request, kind === 'completed', startedAt));
       if (outcome !== undefined) record.record({ events: [saveEvent(record.state, outcome)] });
     }
   }

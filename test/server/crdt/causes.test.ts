@@ -411,7 +411,12 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
     ['hides its steps', () => complete(blind, 'hidden')],
     [
       'has read before',
-      () => inOneStep((context) => read(context).then(pause).then(() => write(context, 'mine'))),
+      () =>
+        inOneStep((context) =>
+          read(context)
+            .then(pause)
+            .then(() => write(context, 'mine')),
+        ),
     ],
     [
       'has only read another key',
@@ -426,7 +431,10 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
       'writes after its own map',
       () => {
         const row = rowOf(writes('row'));
-        return complete(async (context) => [(await context.map(work, [row])).completed, await blind(context)]);
+        return complete(async (context) => [
+          (await context.map(work, [row])).completed,
+          await blind(context),
+        ]);
       },
     ],
   ];
@@ -441,7 +449,11 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
   test('unless a step has read them, which it can do next to an earlier write of its task', async () => {
     const first = act((context) => read(context).then(() => write(context, 'first')));
     await overtake(
-      complete(async ({ call }) => [await call(lead, first), await call(lead, pauses), await call(clerk, ships)]),
+      complete(async ({ call }) => [
+        await call(lead, first),
+        await call(lead, pauses),
+        await call(clerk, ships),
+      ]),
     );
     expect(reads.shipping).toMatchObject([both({ values: ['first', 'other'] })]);
     await expectValues('shipped');
@@ -457,7 +469,9 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
     await complete(async ({ call, map }) => [(await map(work, before)).completed, await call(lead, mine)]);
     await expectValues('mine');
     const besideRows = act((context) => gates.pass(`${user} parallel a`).then(() => write(context, 'mine')));
-    await complete(({ call, map }) => Promise.all([map(work, rows).then(() => null), call(lead, besideRows)]));
+    await complete(({ call, map }) =>
+      Promise.all([map(work, rows).then(() => null), call(lead, besideRows)]),
+    );
     await expectValues('a', 'b', 'mine');
   });
 
