@@ -132,6 +132,8 @@ export function defineTreeTeam(journal: Journal): ReturnType<typeof defineTeam> 
       agents: delegates.map((one) => ({
         agent: findCallee(one, level + 1),
         onFailure: 'return' as const,
+        // Otherwise the call after a failed one asks a person.
+        repeatable: true,
         // The outcomes of a map are untrusted.
         ...(['task', 'code', 'booker'].includes(one) && { allowWritesAfterUntrusted: true }),
       })),
