@@ -4,7 +4,7 @@
  */
 import { log } from '@temporalio/activity';
 import { type Knowledge, join, noKnowledge } from '../../core/crdt/knowledge';
-import { MAX_ENTRIES, type ReplicaState } from '../../core/crdt/replica';
+import type { ReplicaState } from '../../core/crdt/replica';
 import { type KeyReversal, trackKeys } from '../../core/crdt/reversal';
 import { isVoteCopy } from '../../core/crdt/saving/memory';
 import { isKnowledgeFull, tenantTarget } from '../../core/crdt/saving/saves';
@@ -125,8 +125,7 @@ function applyOperations(replica: ReplicaState, operations: readonly TenantOpera
   const delta = noKnowledge('keys');
   const now = Date.now();
   for (const operation of operations) {
-    const maxEntries = isVoteCopy(operation) ? MAX_ENTRIES : (operation.maxEntries ?? Infinity);
-    const applied = replica.apply(operation, now, maxEntries);
+    const applied = replica.apply(operation, now);
     if (applied !== undefined) join(delta, applied);
   }
   return delta;

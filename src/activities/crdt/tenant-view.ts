@@ -4,7 +4,6 @@ import { ReplicaState } from '../../core/crdt/replica';
 import { type TenantOperation, notMigrated } from '../../core/crdt/tenant-knowledge';
 import type { Change } from '../../core/task/step-changes';
 import { boundaryOf } from '../../core/task/tenant-boundary';
-import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { EarlierNames, type TeamNames } from '../../storage/knowledge/earlier-names';
 import { TenantStore } from '../../storage/knowledge/tenant-store';
@@ -89,13 +88,11 @@ export class TenantView {
     throw error;
   }
 
-  /** Adds the fields with which the task's save finds the owner of each change. */
-  route(changes: readonly Change[], maxEntries: number | undefined): (Change & TenantOperation)[] {
-    return changes.map((change) => {
-      if (change.user !== undefined) return change;
-      if (this.shared.includes(change.name)) return { ...change, isShared: true };
-      return { ...change, ...omitUndefined({ maxEntries }) };
-    });
+  /** Adds the field with which the task's save finds the owner of each change. */
+  route(changes: readonly Change[]): (Change & TenantOperation)[] {
+    return changes.map((change) =>
+      change.user === undefined && this.shared.includes(change.name) ? { ...change, isShared: true } : change,
+    );
   }
 
   private async load({ version, shared: names }: TenantRead, shared: ReplicaState): Promise<ReplicaState> {

@@ -102,7 +102,8 @@ async function save(
   }
 }
 
-function makeRequest({ state, startedAt }: TaskRecord, reason: FailureInfo | undefined): RememberRequest {
+function makeRequest(task: TaskRecord, reason: FailureInfo | undefined): RememberRequest {
+  const { state, startedAt, admittedAt } = task;
   const completes = reason === undefined;
   const whole = rememberRequest(state) as RememberRequest;
   const isAtBudget = !completes && mayContinue(state, reason);
@@ -111,7 +112,7 @@ function makeRequest({ state, startedAt }: TaskRecord, reason: FailureInfo | und
   const isLast = state.saving?.isSkipped === true || isCancelled || !savesKnowledge(request);
   return {
     ...request,
-    startedAt,
+    startedAt: admittedAt ?? startedAt,
     ...(completes && { completion: { startedAt } }),
     ...(isAtBudget && { mayContinue: true }),
     ...(isLast && { isLast }),

@@ -28,6 +28,8 @@ export class TaskRecord {
   readonly runningUndos = new Map<string, Promise<void>>();
   /** The start of the task's first run, in ms since 1970. */
   startedAt = workflowInfo().startTime.getTime();
+  /** The time at which the task got its lock or its turn in a queue, in ms since 1970. Absent if that was not in this run. */
+  admittedAt: number | undefined;
   private fold = new TaskFold();
   /** The ballots of this run. Only the details read them. */
   private readonly ballots = new BallotBox();
@@ -51,6 +53,7 @@ export class TaskRecord {
     this.ballots.add(event);
     if (event.type === 'taskResumed' && event.origin.kind === 'continuedAsNew')
       this.startedAt = event.origin.startedAt ?? this.startedAt;
+    if (event.type === 'lockAcquired' || event.type === 'dequeued') this.admittedAt = Date.now();
     this.show();
     if (this.clocks.update(this.state, event, Date.now()))
       for (const listener of this.clockListeners) listener();
