@@ -7,6 +7,7 @@ import type { ScriptedModel } from '../../src/testing/scripted-model';
 import { servePage } from '../../src/features/workbench/server/serve-page';
 import { TeamApi } from '../../src/features/workbench/server/team-api';
 import { startModel } from '../models/scripted';
+import { agent } from '../support/agents';
 import { browserTest, useBrowser } from '../support/browser';
 import { Cli, until } from '../support/cli';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
@@ -26,7 +27,10 @@ beforeAll(async () => {
     instructions: 'Help.',
   });
   const onEnd = (): Promise<never> => Promise.reject(ApplicationFailure.nonRetryable('no such mailbox'));
-  cadre = await startServerCadre([guide], { onEnd });
+  const host = agent('host', (input, { call }) =>
+    call(guide, String(input), { approval: true }).catch((error: Error) => error.message),
+  );
+  cadre = await startServerCadre([guide, host], { onEnd });
 });
 afterAll(async () => {
   await closePage?.();
@@ -70,7 +74,7 @@ test('`cadre send --say` steers an agent, and `show` and `log` report a failed h
 describe('the page', () => {
   const open = useBrowser();
 
-  browserTest('the panel of a step sends a text to its agent', async () => {
+  browserTest('the panel of a step sends a text to its agent, and stops a call', async () => {
     const info = { version: '0', user: 'anna' };
     const server = await servePage(
       new TeamApi(cadre.client, {
@@ -92,5 +96,20 @@ describe('the page', () => {
     await page.getByRole('button', { name: 'Send to the agent' }).click();
     await page.getByText('The agent gets the message when its step continues.').waitFor();
     expect(await finish(task)).toMatch(/By bus$/);
+
+    const calling = await cadre.client.startSaga({
+      name: 'stop',
+      steps: [{ id: 'one', agent: 'host', input: 'Hi' }] as never,
+    });
+    await until(async () => (await calling.describe()).state.steps['one.guide']?.kind === 'awaitingApproval');
+    const other = await open(server.link());
+    await other.locator(`a[href*="${calling.id}"]`).first().click();
+    await other
+      .getByRole('button', { name: /^one\.guide\b/ })
+      .first()
+      .click();
+    await other.getByRole('button', { name: 'Stop this call…' }).click();
+    await other.getByRole('button', { name: 'Stop it' }).click();
+    expect((await calling.result())['one']).toContain('A person stopped this call');
   });
 });

@@ -160,6 +160,7 @@ function isOpen(ledger: Ledger, { receipt }: Played, given: Given): boolean {
 function mayFail(ledger: Ledger, actor: Played): boolean {
   const { ended, turns, step } = actor;
   if (ended === 'failed' || ended === 'silent') return true;
+  if (turns.at(-1)?.moves.some((move) => 'verdict' in move && move.verdict === 'stop')) return true;
   if (mayBeUnfinished(ledger, actor)) return true;
   if (!mayBeIncomplete(ledger, actor)) return false;
   // A delegate also counts as refused if a refusal has failed its step.

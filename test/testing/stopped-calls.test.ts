@@ -2,11 +2,15 @@
 import { z } from 'zod';
 import { ApplicationFailure, type RunContext, defineAgent, defineTask } from '../../src';
 import type { CadreError } from '../../src/core/errors/failures';
+import type { TaskEvent } from '../../src/core/event-log/event';
+import { foldTask } from '../../src/core/event-log/fold';
+import { listFailedWork } from '../../src/core/saga/failed-work';
 import { callTask } from '../../src/testing/call-task';
 
 type Body = (context: RunContext) => unknown;
 
 let log: string[];
+let events: TaskEvent[];
 let inside: Body;
 let slowStarted: Promise<void>;
 let markSlowStarted: () => void;
@@ -63,12 +67,13 @@ const inner = makeTask('inner', () => inside);
 
 function run(body: Body): Promise<unknown> {
   log = [];
+  events = [];
   slowStarted = new Promise((resolve) => (markSlowStarted = resolve));
   const config = {
     agents: [book, slow, watch, spare, lead, echo, origins],
     tasks: [makeTask('job', () => body), inner],
   };
-  return callTask('job', '', { config, full: true });
+  return callTask('job', '', { config, full: true, onEvent: (event) => events.push(event) });
 }
 
 /** In `callTask`, a sleep ends only when no step runs. */
@@ -244,4 +249,13 @@ test.each<[string, Body, string]>([
   inside = body;
   await run(({ call }) => call(inner, '').then(() => call(book, 'bus')));
   expect(log.slice(-2)).toEqual([`undo tent (${outcome})`, 'bus']);
+});
+
+test('the loser of a called task that has returned under 0.7.0 waits for the end of the task, as its history says', async () => {
+  inside = ({ call }) => Promise.any([call(watch, ''), call(slow, 'tent')]);
+  await run(({ call }) => call(inner, ''));
+  const returned = events.findIndex((event) => event.type === 'stepCompleted' && event.step === 'inner');
+  const current = events.slice(0, returned + 1);
+  const earlier = JSON.parse(JSON.stringify(current).replace(',"undoesEarly":true', '')) as TaskEvent[];
+  expect([current, earlier].map((one) => listFailedWork(foldTask(one), true).length)).toEqual([1, 0]);
 });
