@@ -72,6 +72,9 @@ export class EventFormatter {
     this.replacements.add(event);
     if (event.type === 'voteDecided') this.votes.add(event.step);
     if (event.type === 'decisionsRecorded') this.decisions.set(event.step, event.decisions);
+    if (event.type === 'taskResumed')
+      for (const { step, key } of event.snapshot.standingEffects ?? [])
+        if (key === undefined) this.repeats.set(step, step);
     if (event.type === 'stepSuspended')
       for (const { id, call } of event.calls) if (call?.mayRepeat) this.repeats.set(id, call.mayRepeat);
     const text = this.every ? this.full(event) : this.brief(event);

@@ -333,7 +333,9 @@ test.concurrent('a fork does undone work again, and can undo it', async () => {
   let at = 0;
   for await (const event of task.events()) if (event.type === 'stepCompleted') at ||= event.number;
   customer.lead = ({ call }) => call(pro, customer.id);
-  const fork = cadre.client.task((await cadre.client.fork(task.id, { at: { number: at } })).id);
+  const fork = cadre.client.task(
+    (await cadre.client.fork(task.id, { at: { number: at }, repeatEffects: true })).id,
+  );
   await end(fork);
   await (await fork.undo()).result();
   expect(customer.log).toEqual(['pro', 'undo pro', 'mail', 'pro', 'undo pro']);

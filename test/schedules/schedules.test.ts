@@ -110,7 +110,7 @@ test('tasks of all kinds start with their budget, are listed, and do not overlap
   const goals = new Set<string>();
   for await (const { goal } of client.list({ limit: Infinity })) goals.add(goal);
   expect(goals).toEqual(new Set(tasks.map(({ name }) => `${name}: letters 1`)));
-  const fork = await client.fork(ids[1] as string, { at: { number: 3 } });
+  const fork = await client.fork(ids[1] as string, { at: { number: 3 }, repeatEffects: true });
   expect(await client.task(fork.id).result()).toBe('text');
 });
 

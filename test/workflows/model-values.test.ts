@@ -82,7 +82,7 @@ describe('a task', () => {
       const task = await cadre.client.start({ goal, task: 'order', input });
       await task.result();
       model.calls.length = 0;
-      const { id } = await cadre.client.fork(task.id, { at: { number } });
+      const { id } = await cadre.client.fork(task.id, { at: { number }, repeatEffects: true });
       await cadre.client.task(id).result();
       expect(prompts()).toHaveLength(4);
       expect(prompts().join()).not.toContain(CARD);

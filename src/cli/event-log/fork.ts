@@ -15,6 +15,7 @@ import { parsePoint } from './point';
 import { reportError } from '../../cli-kit/report-error';
 import type { Session } from '../../cli-kit/session';
 import { parseJson } from '../../core/values/json';
+import { someOf } from '../../core/delegation/call-format';
 import { displayStep } from '../../core/naming/display-names';
 import { writeFirstWarnings } from '../../cli-kit/task/write-warnings';
 
@@ -23,6 +24,7 @@ interface ForkFlags extends CommonFlags, WorkerFlags {
   readonly budget?: string;
   readonly set?: readonly string[];
   readonly agent?: readonly string[];
+  readonly repeatEffects?: boolean;
   readonly detach?: boolean;
   readonly follow?: boolean;
 }
@@ -42,6 +44,7 @@ export function forkCommand(program: Command, execute: Execute): void {
       collect,
     )
     .option('--agent <step=agent>', 'give a step to another agent (repeatable)', collect)
+    .option('--repeat-effects', 'repeat the effects of the original task without asking for approval')
     .option('--follow', 'print every event and the text of models as they happen')
     .option('--detach', 'start the fork, print its id, and do not wait');
   withCommonOptions(withWorkerOptions(fork)).action((id: string, flags: ForkFlags) =>
@@ -68,13 +71,14 @@ async function run(id: string, session: Session, { flags, overrides, output, sig
   const at = flags.at === undefined ? {} : { at: parsePoint('--at', flags.at, Date.now()) };
   const budget = flags.budget === undefined ? {} : { budget: budgetOf(flags.budget) };
   const { log, problems } = await logFrom(id, session);
-  const forked = await session.client.fork(log, { ...at, ...budget, overrides });
+  const { repeatEffects = false } = flags;
+  const forked = await session.client.fork(log, { ...at, ...budget, overrides, repeatEffects });
   writeProblems(problems(), output);
   const task = session.client.task(forked.id);
   const link = webUiLink(session.at, task.id);
   output.line(`  forks   ${forked.of}, after event ${forked.number}`);
   writeTask(task, link, output);
-  for (const line of sharedLines(forked)) output.line(line);
+  for (const line of sharedLines(forked, repeatEffects)) output.line(line);
   const of = { fork: { of: forked.of, number: forked.number, shared: forked.shared } };
   const code = await follow(task, flags, link, output, signal);
   if (code !== undefined) return code;
@@ -93,7 +97,8 @@ async function run(id: string, session: Session, { flags, overrides, output, sig
 }
 
 /** Returns lines about the shared steps, and about effects that may already have happened. */
-function sharedLines({ of, shared, sharedEffects, begunBefore, undone, added }: Forked): string[] {
+function sharedLines(forked: Forked, repeatEffects: boolean): string[] {
+  const { of, shared, sharedEffects, begunBefore, guarded, undone, added } = forked;
   const lines = [
     `  shares  ${shared.length === 0 ? 'no step' : `${count(shared.length, 'step')}: ${shared.map(displayStep).join(', ')}`}`,
   ];
@@ -107,7 +112,12 @@ function sharedLines({ of, shared, sharedEffects, begunBefore, undone, added }: 
     lines.push(
       `  ! ${of} has undone ${undone.join(', ')} since then: the fork repeats ${undone.length === 1 ? 'it' : 'them'}`,
     );
-  if (begunBefore.length > 0) {
+  if (guarded.length > 0) {
+    lines.push(
+      `  ! ${someOf(guarded.map(displayStep))} may have had an effect in ${of}: the fork asks for approval before a repeat`,
+    );
+  }
+  if (repeatEffects && begunBefore.length > 0) {
     lines.push(
       `  ! ${begunBefore.join(', ')} had started in ${of} and may have had an effect: the fork repeats ${begunBefore.length === 1 ? 'it' : 'them'} with another idempotency key`,
     );

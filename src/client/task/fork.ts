@@ -13,12 +13,20 @@ import type { Resume } from '../../core/task/resume-input';
 import { TaskFold } from '../../core/event-log/fold';
 import { TaskProjection } from '../../core/event-log/projection';
 import { readResume } from '../../core/task/resume';
-import { type TaskState, INITIAL_TASK_STATE, isUnwinding, pivotPassed } from '../../core/event-log/state';
+import {
+  type TaskState,
+  INITIAL_TASK_STATE,
+  actorOf,
+  isUnwinding,
+  pivotPassed,
+  policyOf,
+} from '../../core/event-log/state';
 import type { TaskLog } from '../event-log/task-log';
 import { withLaterLosers } from '../../core/delegation/race-losers';
 import { latestState, undoneSince } from '../saga/undone';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { callStep, isClosed } from '../../core/delegation/call-tree';
+import { hasStandingEffect, isKeptByFork } from '../../core/event-log/standing-effects';
+import type { Step } from '../../core/task/plan';
 import { type TaskScope, fairnessOf } from '../../core/task/task-scope';
 import { startTaskWorkflow } from './start-workflow';
 import { markGeneratedGoal } from '../earlier-payloads/generated-goal';
@@ -32,10 +40,13 @@ export interface ForkOptions {
   readonly overrides?: ForkOverrides;
   /** Limits for the fork. They replace the same fields of the original task's budget. */
   readonly budget?: Budget;
+  /** True if the fork may repeat the effects of the original task without asking a person. Default false. */
+  readonly repeatEffects?: boolean;
 }
 
 /** Result of starting a fork. */
-export interface Forked extends Pick<Fork, 'shared' | 'sharedEffects' | 'begunBefore' | 'undone' | 'added'> {
+export interface Forked
+  extends Pick<Fork, 'shared' | 'sharedEffects' | 'begunBefore' | 'guarded' | 'undone' | 'added'> {
   readonly id: string;
   /** Id of the original task. `number` is the number of the last event that both tasks share. */
   readonly of: string;
@@ -73,8 +84,10 @@ export async function forkTask(
   client: Client,
   cadre: string,
   log: TaskLog,
-  { at, overrides = {}, budget = {} }: ForkOptions = {},
+  { at, overrides = {}, budget = {}, repeatEffects = false }: ForkOptions = {},
 ): Promise<Forked> {
+  if (typeof repeatEffects !== 'boolean')
+    throw inputInvalid('`repeatEffects`', 'true or false', repeatEffects);
   const more = readBudget(budget);
   const past = markGeneratedGoal(await (at === undefined ? readPastBeforeUndoing(log) : readPast(log, at)));
   if (typeof at === 'object' && 'number' in at && past.number < at.number) {
@@ -94,12 +107,10 @@ export async function forkTask(
     throw new CadreError('ForkRefused', `${id} has no plan at that event. Fork a turn at a later event`);
   const now = Date.now();
   const { beforeUndoing } = past;
-  const fork = planless
-    ? NOTHING_SHARED
-    : forkOf(withLaterLosers(state, await latestState(client, log)), overrides, now, {
-        undone: await undoneSince(client, log),
-        beforeUndoing,
-      });
+  const [latest, undoneLater] = await Promise.all([latestState(client, log), undoneSince(client, log)]);
+  if (planless && !repeatEffects) await refuseRepeatsWithoutPlan(log, latest, undoneLater);
+  const point = { undone: undoneLater, beforeUndoing, latest, repeatEffects };
+  const fork = planless ? NOTHING_SHARED : forkOf(withLaterLosers(state, latest), overrides, now, point);
   const origin = { kind: 'forked', workflowId: id, runId, number } as const;
   const startOf = (root: string): unknown =>
     planless
@@ -112,8 +123,31 @@ export async function forkTask(
   const goal = oneLine(fork.snapshot.goal || state.goal, GOAL_MAXIMUM_LENGTH);
   const memo = { goal, [FORK_MEMO]: { id, runId, number } };
   const forked = await startFork(client, cadre, { id, type, number, memo, startOf, scope: state });
-  const { shared, sharedEffects, begunBefore, undone, added } = fork;
-  return { id: forked, of: id, number, shared, sharedEffects, begunBefore, undone, added };
+  const { shared, sharedEffects, begunBefore, guarded, undone, added } = fork;
+  return { id: forked, of: id, number, shared, sharedEffects, begunBefore, guarded, undone, added };
+}
+
+/** A fork without a plan starts from the task's input, so it cannot know which of its steps repeat an effect. */
+async function refuseRepeatsWithoutPlan(
+  log: TaskLog,
+  latest: TaskState,
+  undone: ReadonlySet<string>,
+): Promise<void> {
+  const hasWriteTools = (step: Step): boolean => {
+    const policy = policyOf(latest, actorOf(latest, step));
+    return policy?.perCall !== undefined && policy.writes !== 'none' && hasStarted(latest, step.id);
+  };
+  const repeated = latest.plan?.steps.find(
+    (step) => hasStandingEffect(latest, step, undone) || hasWriteTools(step),
+  );
+  if (repeated === undefined) return;
+  let first = 'a later event';
+  for await (const { type, number } of log.events())
+    if (type === 'planned') first = `event ${number} or later`;
+  throw new CadreError(
+    'ForkRefused',
+    `${log.id} has no plan at that event, so the fork could repeat the effect of its step "${repeated.id}" without asking. Fork at ${first}, or allow that with \`repeatEffects\` (--repeat-effects)`,
+  );
 }
 
 /** Returns the steps of a fork at `at`, without starting it. Throws ForkRefused, PlanInvalid, TaskNotFound. */
@@ -125,9 +159,7 @@ export async function previewFork(client: Client, log: TaskLog, at: Point): Prom
   ]);
   const fork = forkOf(withLaterLosers(state, latest), {}, Date.now(), { undone, beforeUndoing });
   const { shared, sharedEffects } = fork;
-  // The fork also keeps the failures that a task's function has caught.
-  const isKept = (id: string): boolean =>
-    shared.includes(id) || (isClosed(fork.snapshot, id) && !callStep(fork.snapshot, id)?.call?.spare);
+  const isKept = (id: string): boolean => isKeptByFork(fork.snapshot, id);
   const runs = (state.plan?.steps ?? []).map(({ id }) => id).filter((id) => !isKept(id));
   // The latest plan also has the calls that were made after `at`.
   const repeated = (latest.plan?.steps ?? [])
@@ -180,6 +212,7 @@ const NOTHING_SHARED: Fork = {
   shared: [],
   sharedEffects: [],
   begunBefore: [],
+  guarded: [],
   undone: [],
   added: [],
 };

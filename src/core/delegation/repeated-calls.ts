@@ -4,7 +4,16 @@
  */
 import { PERSON } from '../naming/names';
 import type { Step } from '../task/plan';
-import { type TaskState, agentOf, assignmentOf, planStep, policyOf, stepState } from '../event-log/state';
+import { hasStandingEffect } from '../event-log/standing-effects';
+import {
+  type StandingEffect,
+  type TaskState,
+  agentOf,
+  assignmentOf,
+  planStep,
+  policyOf,
+  stepState,
+} from '../event-log/state';
 import { callersOf, subtreeOf } from './call-tree';
 import { findCompensation } from '../saga/compensation-stack';
 import { findRemainingWork } from './call-effects';
@@ -24,7 +33,32 @@ export function listUnmatchedCalls(state: TaskState, added: readonly Step[] = []
 
 /** Returns the new calls of the step `by`, with an approval on each one that may repeat an earlier call. */
 export function guardRepeatedCalls(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {
-  return guardReplacement(state, by, guardFork(state, by, added));
+  return guardReplacement(state, by, guardStandingEffects(state, guardFork(state, by, added)));
+}
+
+/**
+ * Asks before each call that equals one of the fork's original. A call may also be reworded, so each effect that no call
+ * has claimed makes one other call of its agent ask. Further calls are new work, as in the rest of a loop.
+ */
+function guardStandingEffects(state: TaskState, added: readonly Step[]): readonly Step[] {
+  const { standingEffects, plan } = state;
+  if (standingEffects === undefined) return added;
+  const wasRefused = ({ id }: Step): boolean =>
+    stepState(state, id).kind === 'failed' && !state.attempted?.[id];
+  const claimants = (plan?.steps ?? []).filter((step) => !step.call?.spare && !wasRefused(step));
+  const claimed = new Set(claimants.map(({ call }) => call?.mayRepeat));
+  return added.map((step) => {
+    if (!startsAgent(state, step) || step.call?.mayRepeat !== undefined) return step;
+    const ofAgent = standingEffects.filter(
+      ({ agent, key, map }) => key !== undefined && agent === step.agent && map === step.map?.task,
+    );
+    const equal = ofAgent.filter(({ key }) => key === step.call?.key);
+    const isOpen = (effect: StandingEffect): boolean => !claimed.has(effect.step);
+    const earlier = equal.find(isOpen) ?? equal[0] ?? ofAgent.find(isOpen);
+    if (earlier === undefined) return step;
+    claimed.add(earlier.step);
+    return withRepeatApproval(step, earlier.step);
+  });
 }
 
 function guardReplacement(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {
@@ -65,8 +99,9 @@ function guardFork(state: TaskState, by: string, added: readonly Step[]): readon
     const isFromModel = [step, ...callers].some(({ call }) => call?.place !== undefined);
     // The code of an agent may pass on a model's text too. A task's function gets only recorded results.
     const mayVary = isFromModel || (callers.some(({ run }) => !run) && mayHaveEffect(state, earlier));
-    if (earlier === undefined || !mayVary) return step;
-    return withRepeatApproval(step, earlier.id);
+    if (earlier === undefined) return step;
+    const stands = state.standingEffects !== undefined && hasStandingEffect(state, earlier);
+    return mayVary || stands ? withRepeatApproval(step, earlier.id) : step;
   });
 }
 

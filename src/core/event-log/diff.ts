@@ -255,6 +255,7 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     attempted: _attempted,
     guardsRepeats: _guardsRepeats,
     restarted: _restarted,
+    standingEffects: _standingEffects,
     leftovers: _leftovers,
     term: _term,
     learning: _learning,

@@ -184,6 +184,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly keepsTeamKnowledge?: true;
   /** Present in a fork that asks a person before a call that may repeat a completed one of its original. */
   readonly guardsRepeats?: true;
+  /** @internal In a fork, the effects of its original that it repeats only with an approval. Absent in forks up to 0.7.0. */
+  readonly standingEffects?: readonly StandingEffect[];
   /** @internal In a fork, the model agents that start their conversations again. */
   readonly restarted?: readonly RestartedAgent[];
   /** In a fork, the batches of the original task whose completed rows it reuses, by step. */
@@ -232,6 +234,16 @@ export interface TaskState extends TaskScope, SaveState {
    * were no calls.
    */
   readonly usage?: Readonly<Record<string, readonly ModelUsage[]>>;
+}
+
+/** @internal A step of a fork's original task that may have had an effect, and was not undone. */
+export interface StandingEffect {
+  readonly step: string;
+  readonly agent: string;
+  /** The key of a call. Absent for a step of the plan. */
+  readonly key?: string;
+  /** The task of a map. */
+  readonly map?: string;
 }
 
 /** A step that failed, or a vote that the leader failed to decide. */

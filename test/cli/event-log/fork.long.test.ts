@@ -36,6 +36,7 @@ test('a fork shows the shared and the repeated steps, is followed to its end, an
     'steps.third.input={"to":"all"}',
     '--agent',
     'second=echo',
+    '--repeat-effects',
     '--no-worker',
   ]);
   sane(ended);
@@ -54,7 +55,9 @@ test('--json prints one value, and --detach does not wait', async () => {
   const value = await cli.json(['fork', 'tried', '--at', '3', '--detach', '--no-worker']);
   expect(value).toMatchObject({ task: 'tried.fork-2' });
   await until(async () => (await cli.run(['show', 'tried.fork-2'])).stdout.includes('second'));
-  const followed = json(await cli.run(['fork', 'tried', '--agent', 'second=echo', '--no-worker', '--json']));
+  const followed = json(
+    await cli.run(['fork', 'tried', '--agent', 'second=echo', '--repeat-effects', '--no-worker', '--json']),
+  );
   expect(followed).toMatchObject({
     task: 'tried.fork-3',
     fork: { of: 'tried', shared: ['first'] },
@@ -86,7 +89,7 @@ test('a task of a lost server continues from its export on another server, witho
     const otherTeam = new CliTeam(other.folder);
     copyFileSync(join(cli.folder.path, 'tried.json'), join(other.folder.path, 'tried.json'));
     otherTeam.open('second');
-    const ended = await other.run(['fork', 'tried.json', '--at', 'last']);
+    const ended = await other.run(['fork', 'tried.json', '--at', 'last', '--repeat-effects']);
     sane(ended);
     expect(ended.stdout).toMatch(/forks {3}tried, after event \d+\n/);
     expect(ended.stdout).toMatch(/✓ tried\.fork-1 is completed/);

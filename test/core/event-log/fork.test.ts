@@ -44,7 +44,11 @@ test('completed steps stay completed, and all others wait, without locks, terms,
     deadline: 105_000,
     phase: { kind: 'running' },
     term: 0,
-    plan: PLAN,
+    plan: { steps: PLAN.steps.map((step) => (step.id === 'a' ? step : { ...step, approval: {} })) },
+    standingEffects: [
+      { step: 'a.b', agent: 'two' },
+      { step: 'c', agent: 'two' },
+    ],
     plannedBy: 'planner',
     policies: {},
     steps: {

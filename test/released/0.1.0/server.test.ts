@@ -225,6 +225,13 @@ test('a new leader follows the leader of the stored election', async () => {
 });
 
 test('a stored export can be forked', async () => {
-  const followed = await cli.values(['fork', file('files/scouting.json'), '--at', '3', '--follow']);
+  const followed = await cli.values([
+    'fork',
+    file('files/scouting.json'),
+    '--at',
+    '3',
+    '--repeat-effects',
+    '--follow',
+  ]);
   expect(results.problems('fork --follow', followed.at(-1))).toEqual([]);
 });

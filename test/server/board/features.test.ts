@@ -142,7 +142,7 @@ test('a fork keeps the notes of shared steps, and its other steps post theirs ag
   await expect(task.result()).rejects.toThrow('failed for good');
   run = 'fork';
   const number = (await all(task.events())).findLast(({ type }) => type === 'notePosted')?.number ?? 0;
-  const fork = await client.fork(task.id, { at: { number } });
+  const fork = await client.fork(task.id, { at: { number }, repeatEffects: true });
   expect(await client.task(fork.id).result()).toEqual(['shared', 'equal', 'fork']);
 });
 

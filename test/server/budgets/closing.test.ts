@@ -48,7 +48,7 @@ test('a late child pays from the rest of a closed budget, and a fork gets a sepa
   await close(await accountOf(task));
   await expect((await start(2, { parent })).result()).rejects.toMatchObject(REACHED);
   expect(paid).toBe(3);
-  const { id } = await cadre.client.fork(task.id, { at: { number: 2 } });
+  const { id } = await cadre.client.fork(task.id, { at: { number: 2 }, repeatEffects: true });
   await cadre.client.task(id).result();
   expect(paid).toBe(5);
 });

@@ -1,7 +1,8 @@
 // Forks a model agent after its calls have paid. The model of the fork may repeat, reorder or reword them.
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
+import { ApplicationFailure, defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
+import type { RunContext } from '../../../src/activities/run/run-context';
 import { formatQuestion, openQuestions } from '../../../src/core/task/details';
 import type { ScriptedToolCall } from '../../../src/testing';
 import { modelOfFile } from '../../models/scripted';
@@ -45,9 +46,30 @@ const help = defineTask({
   run: (_, { call }) => call(desk, 'Pay'),
 });
 
+const code = { description: 'Has no compensation', input, output: z.string(), trusted: true };
+const sender = defineAgent({ ...code, name: 'sender', act: pay });
+const reader = defineAgent({ ...code, name: 'reader', effect: 'read', act: pay });
+let losesReply = false;
+const flaky = defineAgent({
+  ...code,
+  name: 'flaky',
+  act(given) {
+    const receipt = pay(given);
+    if (losesReply) throw ApplicationFailure.nonRetryable('The reply was lost');
+    return receipt;
+  },
+});
+let body: (context: RunContext) => Promise<unknown>;
+const script = defineTask({
+  name: 'script',
+  description: 'Runs a test',
+  input: z.object({}),
+  run: (_, context) => body(context),
+});
+
 let cadre: ServerCadre;
 beforeAll(async () => {
-  const team = defineTeam({ agents: [desk], tasks: [help, twice] });
+  const team = defineTeam({ agents: [desk, sender, reader, flaky], tasks: [help, twice, script] });
   cadre = await startServerCadre(team.agents ?? [], { tasks: team.tasks ?? [] });
 });
 afterAll(() => cadre.close());
@@ -127,4 +149,69 @@ test('calls of a task with `queue` in one answer run one at a time, also in a fo
     cadre.client.fork(original.id, { at: { number: original.number } }),
   );
   expect(fork).toMatchObject({ paid: ['d', 'd', 'c', 'c'], asked: [] });
+});
+
+describe('a fork that would repeat the effect of an agent in code', () => {
+  const planned = (id: string, agent: string, needs: string[] = []) => ({
+    id,
+    agent,
+    instruction: '',
+    input: { note: id },
+    needs,
+  });
+  const steps = [planned('read', 'reader'), planned('send', 'sender', ['read'])];
+  const startPlan = () => cadre.client.start({ goal: 'Send', plan: { steps } });
+  const startScript = (given: typeof body) => {
+    body = given;
+    return cadre.client.start('script', {});
+  };
+  const readAndSend: typeof body = async ({ call }) => [
+    await call(reader, { note: 'read' }),
+    await call(sender, { note: 'send' }),
+  ];
+
+  /** Forks the task before its first step. */
+  async function forkAtPlan(id: string, repeatEffects = false) {
+    for await (const { type, number } of cadre.client.task(id).events())
+      if (type === 'planned' || type === 'taskResumed')
+        return cadre.client.fork(id, { at: { number }, repeatEffects });
+    throw new Error('Expected a plan');
+  }
+
+  test.each([
+    ['a plan', startPlan],
+    ['`run`', () => startScript(readAndSend)],
+  ])('asks before a step of %s that completed after its event', async (_path, start) => {
+    const { id } = await play([], start);
+    const refused = play([], () => forkAtPlan(id), 'no');
+    await expect(refused).rejects.toThrow(/A person said no/);
+    expect(paid).toEqual(['read']);
+    // The refused fork has had no effect, but its original has.
+    const approved = await play([], () => forkAtPlan(`${id}.fork-1`), 'yes');
+    expect(approved).toMatchObject({ paid: ['read', 'send'], asked: [QUESTION] });
+    expect(await play([], () => forkAtPlan(id, true))).toMatchObject({ paid: ['read', 'send'], asked: [] });
+  });
+
+  test.each(['equal', 'reworded'])(
+    'asks once before a failed call that is %s, and not for the rest of a loop',
+    async (how) => {
+      losesReply = true;
+      let prefix = '';
+      const task = await startScript(async ({ call }) => {
+        for (const note of ['a', 'b', 'c']) await call(flaky, { note: `${prefix}${note}` });
+        return null;
+      });
+      await expect(task.result()).rejects.toThrow('lost');
+      [losesReply, prefix] = [false, how === 'equal' ? '' : 'new '];
+      const fork = await play([], () => cadre.client.fork(task.id), 'yes');
+      expect([fork.paid.length, fork.asked]).toEqual([3, [QUESTION]]);
+    },
+  );
+
+  test('also asks before the tools that a model has used after its event', async () => {
+    const answers = [use('wire', 'a'), use('refund', 'b')];
+    const { id } = await play(answers, () => cadre.client.start('help', {}));
+    const fork = await play(answers, () => forkAtPlan(id));
+    expect([fork.paid, fork.asked.length]).toEqual([[], 2]);
+  });
 });

@@ -1,6 +1,7 @@
 // Forks tasks on a real server. Work before the fork is shared, and later work has new idempotency keys.
 import { ApplicationFailure } from '@temporalio/common';
 import type { AgentContext } from '../../../src/activities/agent-context';
+import type { ForkOptions, Forked } from '../../../src/client/task/fork';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
 import type { TaskState } from '../../../src/core/event-log/state';
 import { agent, step } from '../../support/agents';
@@ -78,6 +79,10 @@ async function eventsOf(id: string): Promise<LoggedTaskEvent[]> {
   return events;
 }
 
+/** These forks ask no person. `fork-calls.test.ts` tests the approvals. */
+const fork = (id: string, options: ForkOptions): Promise<Forked> =>
+  cadre.client.fork(id, { ...options, repeatEffects: true });
+
 const actsOf = (task: string): string[] =>
   ledger.filter((one) => one.task === task && one.kind === 'act').map((one) => one.step);
 
@@ -98,7 +103,7 @@ test('a fork at any event has the same result, runs only the remaining steps, an
   for (const { number } of events) {
     const { state } = await cadre.client.task('original').log.stateAt({ number });
     if (done(state).length === 3) break;
-    const forked = await cadre.client.fork('original', { at: { number } });
+    const forked = await fork('original', { at: { number } });
     forks += 1;
     expect(forked).toMatchObject({
       id: `original.fork-${forks}`,
@@ -124,7 +129,7 @@ test('a fork at any event has the same result, runs only the remaining steps, an
 test('the log of a fork starts with its origin, and shows shared steps as completed', async () => {
   const events = await run('past');
   const number = numberOf(events, 'stepCompleted', 'b');
-  const { id } = await cadre.client.fork('past', {
+  const { id } = await fork('past', {
     at: { number },
     overrides: { 'steps.c.instruction': 'do better' },
   });
@@ -146,7 +151,7 @@ test('changes of a fork reach its steps, and shared knowledge is remembered once
     (await cadre.client.knowledge.read('worker')).crdts.find(({ name }) => name === 'steps')?.value;
   const events = await run('taught');
   const before = await counted();
-  const { id } = await cadre.client.fork('taught', {
+  const { id } = await fork('taught', {
     at: { number: numberOf(events, 'stepCompleted', 'b') },
     overrides: { goal: 'another goal', 'steps.c.input.depth.least': 7 },
   });
@@ -167,7 +172,7 @@ test('steps that were undone or failed run again in a fork', async () => {
   const events = await run('failing', steps);
   expect(events.at(-1)?.type).toBe('taskFailed');
   const number = numberOf(events, 'stepFailed', 'charge');
-  const forked = await cadre.client.fork('failing', {
+  const forked = await fork('failing', {
     at: { number },
     overrides: { 'steps.charge.agent': 'worker' },
   });
@@ -179,9 +184,9 @@ test('steps that were undone or failed run again in a fork', async () => {
   });
   expect(await cadre.client.task(forked.id).result()).toMatchObject({ charge: { step: 'charge' } });
   expect(actsOf(forked.id)).toEqual(['reserve', 'note', 'charge']);
-  const again = await cadre.client.fork('failing', { at: { number } });
+  const again = await fork('failing', { at: { number } });
   await expect(cadre.client.task(again.id).result()).rejects.toThrow(/charge/);
-  const ofFork = await cadre.client.fork(again.id, {
+  const ofFork = await fork(again.id, {
     at: { number: 1 },
     overrides: { 'steps.charge.agent': 'worker' },
   });
@@ -204,24 +209,24 @@ test('a resumed fork repeats the steps that the original has undone in the meant
   );
   await held;
   const number = numberOf(await eventsOf('meanwhile'), 'stepCompleted', 'reserve');
-  const fork = await cadre.client.fork('meanwhile', {
+  const forked = await fork('meanwhile', {
     at: { number },
     overrides: { 'steps.check.agent': 'worker' },
   });
-  expect(fork).toMatchObject({ shared: ['reserve'], sharedEffects: ['reserve'] });
-  await expect(cadre.client.task(fork.id).result()).rejects.toThrow(/steps/);
+  expect(forked).toMatchObject({ shared: ['reserve'], sharedEffects: ['reserve'] });
+  await expect(cadre.client.task(forked.id).result()).rejects.toThrow(/steps/);
   release();
   await expect(original.result()).rejects.toThrow(/check/);
-  const resumed = await cadre.client.task(fork.id).resume({ budget: { steps: 10 } });
+  const resumed = await cadre.client.task(forked.id).resume({ budget: { steps: 10 } });
   expect(await cadre.client.task(resumed.id).result()).toMatchObject({ send: { step: 'send' } });
-  expect(actsOf(fork.id)).toEqual(['check', 'pack', 'reserve', 'send']);
+  expect(actsOf(forked.id)).toEqual(['check', 'pack', 'reserve', 'send']);
 });
 
 test('a fork of a saga is a saga', async () => {
   const saga = await cadre.client.startSaga({ name: 'a saga', steps: CHAIN.steps }, { id: 'declared' });
   await saga.result();
   const number = numberOf(await eventsOf('declared'), 'stepCompleted', 'a');
-  const { id } = await cadre.client.fork('declared', { at: { number } });
+  const { id } = await fork('declared', { at: { number } });
   expect(await cadre.client.task(id).result()).toEqual(await saga.result());
   expect(actsOf(id)).toEqual(['b', 'c']);
   const { type } = await cadre.client.temporal.workflow.getHandle(id).describe();
@@ -230,9 +235,9 @@ test('a fork of a saga is a saga', async () => {
 
 test('a fork can be forked, belongs to the same family, and can start at a time', async () => {
   const events = await run('elder');
-  const first = await cadre.client.fork('elder', { at: { time: events[3]?.time ?? 0 } });
+  const first = await fork('elder', { at: { time: events[3]?.time ?? 0 } });
   await cadre.client.task(first.id).result();
-  const second = await cadre.client.fork(first.id, { at: { number: 1 } });
+  const second = await fork(first.id, { at: { number: 1 } });
   await cadre.client.task(second.id).result();
   expect(second.id).toBe('elder.fork-1.fork-1');
   const family = await cadre.client.family(second.id);
@@ -264,6 +269,11 @@ test.each<[string, Parameters<ServerCadre['client']['fork']>[1], RegExp]>([
     'that changes an id',
     { at: { number: 8 }, overrides: { 'steps.c.id': 'x' } },
     /`id`, which cannot change/,
+  ],
+  [
+    'before the plan, which could repeat an effect',
+    { at: { number: 1 } },
+    /step "a".*Fork at event 3 or later/,
   ],
   ['that makes a circle', { at: { number: 3 }, overrides: { 'steps.a.needs': ['c'] } }, /circle/],
 ])('a fork %s is rejected, and nothing starts', async (_what, options, message) => {

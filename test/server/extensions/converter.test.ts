@@ -81,7 +81,9 @@ test.each([
     const log = new TaskLog(await fileSource(path, converter));
     expect(await all(log.events())).toEqual(events);
     const at = events.find(({ type }) => type === 'stepCompleted')?.number ?? 0;
-    expect(await client.task((await client.fork(log, { at: { number: at } })).id).result()).toBe('HO AGAIN');
+    expect(
+      await client.task((await client.fork(log, { at: { number: at }, repeatEffects: true })).id).result(),
+    ).toBe('HO AGAIN');
 
     const without = stage.client(keys).task(task.id);
     await expect(without.cost()).rejects.toMatchObject({ type: 'PayloadUnreadable' });

@@ -133,7 +133,7 @@ async function leaveAtApproval(thread: ReturnType<typeof chat>, text: string): P
 
 async function forkTurn(turn: string) {
   for await (const { type, number } of client.task(turn).events())
-    if (type === 'planned') return client.fork(turn, { at: { number } });
+    if (type === 'planned') return client.fork(turn, { at: { number }, repeatEffects: true });
   throw new Error('The turn has no plan');
 }
 

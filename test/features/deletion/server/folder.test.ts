@@ -38,7 +38,7 @@ test('prune lists, then deletes a fork before its original, and expired data onl
   const cli = Cli.at(stage.server, folder);
   await Promise.all([stage.start('original', 'large'), stage.start('expired', 'text')]);
   await stage.settled('original', 'expired');
-  await stage.client.fork('original', { at: { number: 2 } });
+  await stage.client.fork('original', { at: { number: 2 }, repeatEffects: true });
   await stage.settled('original.fork-1');
   await expire('expired');
   await expect(stage.client.delete('original')).rejects.toMatchObject(refused(/fork-1 is a fork/));

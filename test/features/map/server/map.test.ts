@@ -334,10 +334,10 @@ test('a fork pays for no completed row again, and repeats only the undone steps'
     return call(reader, { rows });
   });
   await end(task);
-  const failing = client().task((await client().fork(task.id)).id);
+  const failing = client().task((await client().fork(task.id, { repeatEffects: true })).id);
   await end(failing);
   world.isBroken = false;
-  const fork = client().task((await client().fork(failing.id)).id);
+  const fork = client().task((await client().fork(failing.id, { repeatEffects: true })).id);
   expect(await end(fork)).toMatchObject([numbered(3).map((output) => ({ output }))]);
   expect(world.log.filter((line) => line.endsWith('2'))).toEqual(['2', 'undo 2', '2', 'undo 2', '2']);
   expect([model.calls.length - before, (await fork.cost()).total.calls]).toEqual([3, 0]);
@@ -379,7 +379,7 @@ test('a fork runs a map again, although the compensation of one row was skipped'
     .resolve('stubborn', 'skip');
   await end(task);
   world.isBroken = false;
-  await end(client().task((await client().fork(task.id)).id));
+  await end(client().task((await client().fork(task.id, { repeatEffects: true })).id));
   expect(world.log).toEqual(['b', 'undo c', 'undo b', 'b']);
 });
 

@@ -219,7 +219,7 @@ test('the undo of a completed task and a fork wait for their turns', async () =>
   const undone = a.undo();
   await until(async () => (await stateOf(undo).catch(() => undefined))?.queue?.behind === b.id);
   const number = (await eventsOf(a)).find(({ type }) => type === 'dequeued')?.number ?? 0;
-  const fork = cadre.client.task((await cadre.client.fork(a.id, { at: { number } })).id);
+  const fork = cadre.client.task((await cadre.client.fork(a.id, { at: { number }, repeatEffects: true })).id);
   await waitsFor(fork, undo);
   expect(log).toEqual(['a', 'b']);
   await b.send('go', null);

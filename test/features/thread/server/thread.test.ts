@@ -441,6 +441,7 @@ test('the model reads the text that the schema returns, and a fork may replace i
   let at = 0;
   for await (const { type } of turn.events()) if ((at += 1) && type === 'planned') break;
   const fork = await cadre.client.fork(turn.id, {
+    repeatEffects: true,
     at: { number: at },
     overrides: { 'steps.answer.input': 'other' },
   });

@@ -380,7 +380,7 @@ test('a fork is undone before its original, and their shared step once', async (
   await original.result();
   let number = 0;
   for await (const event of original.events()) if (event.type === 'stepCompleted') number ||= event.number;
-  const fork = client.task((await client.fork('f1', { at: { number } })).id);
+  const fork = client.task((await client.fork('f1', { at: { number }, repeatEffects: true })).id);
   await fork.send('go');
   await fork.result();
   const { runs } = await (await startUndo({ tenant: 'forks', task: 'holder' }, 2)).result();

@@ -151,7 +151,7 @@ test('the preview warns of a fork that shares an effect', async () => {
   await task.result();
   let number = 0;
   for await (const event of task.events()) if (event.type === 'stepCompleted') number ||= event.number;
-  await client.task((await client.fork('shared', { at: { number } })).id).result();
+  await client.task((await client.fork('shared', { at: { number }, repeatEffects: true })).id).result();
   await until(async () => (await task.previewUndo()).forks.length > 0);
   expect((await cli.run(['undo', 'shared'])).stdout).toMatch(/forks rely on .*: shared\.fork-1/);
 });

@@ -183,7 +183,7 @@ test('show and the log of the worker name the line of an agent, a tool and a fun
 });
 
 test('a fork shows the steps that it shares without times or cost', async () => {
-  const { id } = await client.fork('oslo', { at: 'last' });
+  const { id } = await client.fork('oslo', { at: 'last', repeatEffects: true });
   const fork = client.task(id);
   await fork.result().catch(() => undefined);
   const timeline = await fork.timeline();

@@ -31,7 +31,7 @@ const ONCE = { retry: { maximumAttempts: 1 } };
 const failing = new Set<string>();
 const undone: string[] = [];
 
-const echo = agent('echo', (input) => input);
+const echo = agent('echo', (input) => input, { effect: 'read' });
 const learner = agent('learner', (_input, { knowledge }) => {
   knowledge.multiValueRegister('status').assign('open');
 });

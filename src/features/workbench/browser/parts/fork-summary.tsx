@@ -4,7 +4,7 @@ import { countOf } from '../../../../core/text/count-of';
 
 const NAMES_SHOWN = 20;
 
-/** Lists the steps that a fork reuses and runs, and warns of effects that may happen twice. */
+/** Lists the steps that a fork reuses and runs. */
 export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX.Element {
   const { shared, sharedEffects, runs, undone, repeated } = preview;
   return (
@@ -23,8 +23,8 @@ export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX
       {undone.length > 0 && <li>Repeats steps that were undone later: {names(undone)}.</li>}
       {repeated.length > 0 && (
         <li class="warning">
-          Repeats steps that already started and were not undone: {names(repeated)}. Their effects, such as a
-          payment, may happen twice.
+          Repeats steps that already started and were not undone: {names(repeated)}. It asks for approval
+          before it repeats an effect, such as a payment.
         </li>
       )}
     </ul>

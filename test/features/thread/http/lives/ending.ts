@@ -27,7 +27,7 @@ const LEFTOVERS = {
     await turn.result();
     for await (const { type, number } of turn.events()) {
       if (type !== 'planned') continue;
-      const fork = await client.fork(turn.id, { at: { number } });
+      const fork = await client.fork(turn.id, { at: { number }, repeatEffects: true });
       return void (await client.task(fork.id).result());
     }
     throw new Error('Expected the turn to have a plan');
