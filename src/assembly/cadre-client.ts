@@ -515,7 +515,12 @@ export class CadreClient {
    * ForkRefused, InputInvalid, PlanInvalid, TaskNotFound.
    */
   async fork(of: string | TaskLog, options: ForkOptions = {}): Promise<Forked> {
-    refuseUnknownOptions('client.fork', options, { at: true, overrides: true, budget: true });
+    refuseUnknownOptions('client.fork', options, {
+      at: true,
+      overrides: true,
+      budget: true,
+      repeatEffects: true,
+    });
     const log = typeof of === 'string' ? this.task(of).log : of;
     const forked = await forkTask(this.temporal, this.cadre, log, options);
     // An error would make the caller fork again. A deletion also finds forks by their numbers.

@@ -134,7 +134,9 @@ describe.each([
     const resumed = await stopped.resume({ budget: { steps: 9 } });
     expect(messageOf(await end(resumed))).toContain('sold out');
     world.isBroken = false;
-    expect(await end(client().task((await client().fork(resumed.id)).id))).toBe('fixed');
+    expect(await end(client().task((await client().fork(resumed.id, { repeatEffects: true })).id))).toBe(
+      'fixed',
+    );
     expect(world.log).toEqual(['a', 'b']);
   });
 });

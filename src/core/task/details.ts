@@ -1,4 +1,4 @@
-import { callStep } from '../delegation/call-tree';
+import { findRepeatedStep } from '../event-log/standing-effects';
 import { ANSWERS } from './approval';
 import type { AskedQuestion } from './questions';
 import { formatWaits, waitsFor } from '../breaker/refusal';
@@ -228,7 +228,7 @@ function listUndoQuestions(state: TaskState): Question[] {
 function listStepQuestions(state: TaskState): Question[] {
   return Object.entries(state.steps).flatMap(([step, now]): Question[] => {
     if (now.kind === 'awaitingApproval') {
-      const mayRepeat = callStep(state, step)?.call?.mayRepeat;
+      const mayRepeat = findRepeatedStep(state, step);
       return [{ kind: 'approval', step, hash: now.hash, ...(mayRepeat && { mayRepeat }) }];
     }
     if (now.kind === 'asking') {

@@ -108,7 +108,7 @@ async function resumeAfter(steps: number, script: Run): Promise<void> {
 
 async function forkFailed(task: Task): Promise<void> {
   await expect(task.result()).rejects.toThrow('broken');
-  await cadre.client.task((await cadre.client.fork(task.id)).id).result();
+  await cadre.client.task((await cadre.client.fork(task.id, { repeatEffects: true })).id).result();
 }
 
 /** Returns a function that throws the first time. */

@@ -213,7 +213,9 @@ test('a fork runs a map again if its saves were taken back', async () => {
   );
   const task = await cadre.client.start('mapping', { rows, last: acts.push(last) - 1 });
   await expect(task.result()).rejects.toThrow('broken');
-  expect(await cadre.client.task((await cadre.client.fork(task.id)).id).result()).toBe(2);
+  expect(
+    await cadre.client.task((await cadre.client.fork(task.id, { repeatEffects: true })).id).result(),
+  ).toBe(2);
 });
 
 describe('after a damaged record', () => {

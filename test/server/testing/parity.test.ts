@@ -311,7 +311,7 @@ const ROWS: readonly Row[] = [
     async (client) => {
       const events = await all(client.task('report').events());
       const at = events.find(({ type }) => type === 'stepCompleted')?.number;
-      const { id } = await client.fork('report', { at: { number: at ?? 0 } });
+      const { id } = await client.fork('report', { at: { number: at ?? 0 }, repeatEffects: true });
       const result = await client.task(id).result();
       const family = await listed(
         () => client.family('report'),
