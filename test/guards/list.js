@@ -1960,6 +1960,46 @@ const EFFECTS = [
       title: 'a step can post while its only worker stops',
     },
   },
+  {
+    title: 'race: a call that has won a race is not undone',
+    file: 'src/activities/run/bursts.ts',
+    text: 'this.decided.has(one) && !this.winners.has(one)',
+    replacement: 'this.decided.has(one)',
+    test: {
+      file: 'test/testing/stopped-calls.test.ts',
+      title: 'stays if it %s',
+    },
+  },
+  {
+    title: 'stop: a stopped call is undone before the next step',
+    file: 'src/core/saga/failed-work.ts',
+    text: 'if (call === undefined || call.spare) return false;',
+    replacement: 'return false;',
+    test: {
+      file: 'test/testing/stopped-calls.test.ts',
+      title: 'rejects, is not replaced, and is undone before the next step',
+    },
+  },
+  {
+    title: 'stop: a call after the pivot is not stopped',
+    file: 'src/core/delegation/stop-requests.ts',
+    text: 'return mustComplete(state) || chain.some(',
+    replacement: 'return chain.some(',
+    test: {
+      file: 'test/testing/stopped-calls.test.ts',
+      title: 'continues after the pivot',
+    },
+  },
+  {
+    title: 'stop: a misspelt option does not cancel the whole task',
+    file: 'src/client/task/cancel-options.ts',
+    text: "refuseUnknownOptions<CancelOptions>('task.cancel', options, { step: true });",
+    replacement: '',
+    test: {
+      file: 'test/run/interruptions.test.ts',
+      title: 'refuses wrong arguments, a pivot and the steps after it, and changes nothing',
+    },
+  },
 ];
 
 const PATTERNS = [
