@@ -13,6 +13,26 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'a batch refuses invalid bytes',
+    file: 'src/util/files/decode-text.ts',
+    text: 'return isUtf8(bytes) ? bytes.toString() : undefined;',
+    replacement: 'return bytes.toString();',
+    test: {
+      file: 'test/features/batch/client/batch-rows.test.ts',
+      title: 'a legacy encoding must be stated, also late in a file, and mixed encodings are refused',
+    },
+  },
+  {
+    title: 'a stated encoding does not garble UTF-8',
+    file: 'src/util/files/decode-text.ts',
+    text: 'if (utf8Line !== -1)',
+    replacement: 'if (utf8Line < -1)',
+    test: {
+      file: 'test/features/batch/client/batch-rows.test.ts',
+      title: 'a legacy encoding must be stated, also late in a file, and mixed encodings are refused',
+    },
+  },
+  {
     title: 'an attempt ends only after its recorded calls',
     file: 'src/activities/attempt/attempt-records.ts',
     text: 'await this.running.close();',
@@ -516,6 +536,16 @@ const MONEY = [
 
 /** @type {Guard[]} */
 const ACCESS = [
+  {
+    title: 'an upload does not skip a .gitignore that cannot be decoded',
+    file: 'src/storage/folder/ignore-rules.ts',
+    text: "if (decoded.kind !== 'text')",
+    replacement: "if (decoded.kind !== 'text') return; else if (false)",
+    test: {
+      file: 'test/storage/folder/store-folder.test.ts',
+      title: 'a .gitignore that cannot be decoded refuses the upload',
+    },
+  },
   {
     title: 'MCP: a session never passes to another task, thread or tenant',
     file: 'src/models/mcp/session-lease.ts',
@@ -1284,6 +1314,16 @@ const ERASURE = [
 
 /** @type {Guard[]} */
 const EFFECTS = [
+  {
+    title: 'fileTools leaves a file untouched that it cannot decode',
+    file: 'src/models/tools/file-tools.ts',
+    text: 'if (before !== undefined) await refuseUndecodable(target, path, encoding);',
+    replacement: 'if (false) await refuseUndecodable(target, path, encoding);',
+    test: {
+      file: 'test/models/tools/file-tools.test.ts',
+      title: 'leaves a file untouched that cannot be decoded, and says why',
+    },
+  },
   {
     title: 'MCP: an interrupted write waits for a person',
     file: 'src/models/gate/unknown-outcome-rule.ts',
