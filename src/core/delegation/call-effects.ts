@@ -15,10 +15,10 @@ const HANDED_WRITES_MAXIMUM = 50;
 export function describeEffects(
   state: TaskState,
   step: Step,
-): Pick<CallRecord, 'cutOff' | 'noEffect' | 'remains'> {
+): Pick<CallRecord, 'cutOff' | 'noEffect' | 'remains' | 'onlyReads'> {
   if (step.call?.spare) return omitUndefined({ remains: findRemainingWork(state, step) });
   if (hasNeverBegun(state, step)) return { noEffect: true };
-  if (!wasCutOff(state, step)) return {};
+  if (!wasCutOff(state, step)) return hasOnlyRead(state, step) ? { onlyReads: true } : {};
   const mayHaveEffect = [step, ...subtreeOf(state, step.id)].some((one) => mayHaveWritten(state, one));
   return mayHaveEffect ? { cutOff: true } : { cutOff: true, noEffect: true };
 }
@@ -31,6 +31,14 @@ export function wasIdle(state: TaskState, step: Step): boolean {
     return now.kind === 'completed' && now.noWrites === 'idle';
   });
   return couldWrite && !tree.some((one) => mayHaveWritten(state, one));
+}
+
+/** Returns true if the step has completed, and neither its model nor one below it had anything that writes. */
+function hasOnlyRead(state: TaskState, step: Step): boolean {
+  return [step, ...subtreeOf(state, step.id)].every(({ id }) => {
+    const now = stepState(state, id);
+    return now.kind === 'completed' && now.noWrites === 'readOnly' && assignmentOf(state, id) === undefined;
+  });
 }
 
 /** Returns the counts with which the step's agent last handed this conversation over. */

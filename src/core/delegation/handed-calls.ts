@@ -4,22 +4,14 @@ export interface HandedCall {
   readonly name: string;
   /** Hash of the input. */
   readonly input: string;
-  /** True if a person has refused the call. */
+  /** True if a person has refused the call. Otherwise it has completed. */
   readonly isRefused: boolean;
-  /** True if an MCP server has not answered the call. Without either mark, the call has completed. */
-  readonly isUnanswered?: boolean | undefined;
-  /** True if a delegate has completed, but has left work unfinished. */
-  readonly hasOpenWork?: boolean | undefined;
   readonly agent?: string | undefined;
 }
 
 const REFUSED = 'refused';
-const UNANSWERED = 'unanswered';
-const OPEN = 'open';
 
-export function formatHandedCall({ name, input, isRefused, isUnanswered, hasOpenWork }: HandedCall): string {
-  if (hasOpenWork) return `${name} ${input} ${OPEN}`;
-  if (isUnanswered) return `${name} ${input} ${UNANSWERED}`;
+export function formatHandedCall({ name, input, isRefused }: HandedCall): string {
   return isRefused ? `${name} ${input} ${REFUSED}` : `${name} ${input}`;
 }
 
@@ -31,12 +23,5 @@ export function addAgent(handed: string, agent: string): string {
 export function parseHandedCall(handed: string): HandedCall {
   const [name = '', input = '', ...marks] = handed.split(' ');
   const agent = marks.find((mark) => mark.startsWith('@'))?.slice(1);
-  return {
-    name,
-    input,
-    isRefused: marks.includes(REFUSED),
-    isUnanswered: marks.includes(UNANSWERED),
-    hasOpenWork: marks.includes(OPEN),
-    agent,
-  };
+  return { name, input, isRefused: marks.includes(REFUSED), agent };
 }

@@ -1,4 +1,5 @@
 /** Asks a person before a delegate or a task whose entry has no `approval`. The question is that of a tool. */
+import { addPartialWorkNote } from '../gate/partial-work-rule';
 import type { Terms } from '../gate/types';
 import type { NotedCall } from '../loop/call-log';
 import type { RequestedCall } from '../loop/open-step';
@@ -17,13 +18,14 @@ export async function approveDelegate(
   terms: Terms,
 ): Promise<void> {
   const { toolName: tool, toolCallId } = requested.call;
-  const { cause, repeats } = await recordTerms(run, requested, terms);
+  const { cause, repeats, followsPartialWork } = await recordTerms(run, requested, terms);
   const number = run.countCallsUpTo(requested);
   const named: Ask = (question) =>
     run.context.ask({ ...question, name: `${tool}-${number}.${question.name}` });
+  const explained = followsPartialWork ? addPartialWorkNote(named) : named;
   const decisions: Decision[] = [];
   const asking = {
-    ask: repeats ? addRepeatNote(named) : named,
+    ask: repeats ? addRepeatNote(explained) : explained,
     decide: (one: Decision) => void decisions.push(one),
   };
   const request = { tool, toolCallId, input: requested.sent };

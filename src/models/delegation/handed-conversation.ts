@@ -10,6 +10,7 @@ import { readExchanges, writeBlock } from '../../storage/thread/history-blocks';
 import { quoteExchanges } from '../../storage/transcript/as-text';
 import { keepQuotable, replaceQuote } from '../../storage/transcript/quotes';
 import { withFiles } from '../../storage/transcript/view';
+import { storeHistory } from '../gate/handed-history';
 import { FileContents, storedFilesOf } from '../prompts/file-parts';
 import type { Conversing } from '../loop/transcript';
 import { toMessages } from '../prompts/prompt';
@@ -30,15 +31,16 @@ export interface Quote {
 type Context = Pick<AgentContext, 'conversation' | 'artifacts'>;
 
 export async function storeForHandoff(conversation: Conversing<unknown>): Promise<HandedConversation> {
-  const { context, transcript, turn, remembered } = conversation;
+  const { context, transcript, turn, remembered, tools } = conversation;
   const exchanges = (await listExchanges(conversation)).map(keepQuotable);
   const namesUser = turn !== undefined || remembered?.isQuoted === false;
-  const [text, block] = await Promise.all([
+  const [text, block, history] = await Promise.all([
     store(context.artifacts, quoteExchanges(exchanges, namesUser), 0),
     writeBlock(context.artifacts, undefined, exchanges),
+    tools.history && storeHistory(context, tools.history.listForHandoff()),
   ]);
   const files = storedFilesOf(await transcript.readView());
-  return { ...text, block, ...(files.length > 0 && { files }) };
+  return { ...text, block, ...history, ...(files.length > 0 && { files }) };
 }
 
 async function listExchanges({ context, transcript, tools }: Conversing<unknown>): Promise<Exchange[]> {

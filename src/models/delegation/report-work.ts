@@ -33,7 +33,7 @@ export class DelegateEnding implements AnswerEnding {
 /** Adds the ending of a conversation to its attempt, unless it is clean. `matters`: true for a write tool or a delegate. */
 export function reportWork(
   attempt: AttemptState,
-  { calls = [], cutOff, hasUncountedCalls, isUnfinished, isPartlyDone }: LoopState,
+  { calls = [], cutOff, hasUncountedCalls, isUnfinished, isPartlyDone, isUncertain }: LoopState,
   isSilent: boolean,
   matters: (tool: string) => boolean,
 ): void {
@@ -52,6 +52,7 @@ export function reportWork(
       partial: hasUncountedCalls,
       unfinished: isUnfinished,
       partlyDone: isUnfinished && isPartlyDone,
+      uncertain: isUnfinished && isUncertain,
     }),
     ...(isSilent && { silent: true }),
     calls: limitCounts(addCounts(before?.calls ?? [], calls)),

@@ -3,7 +3,6 @@
  * conversation over, of earlier answers, and of the same answer. All come from records.
  */
 import type { ModelMessage } from 'ai';
-import { parseHandedCall } from '../../core/delegation/handed-calls';
 import type { ReplacedWrite } from '../../core/thread/replaced-write';
 import { valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
@@ -13,18 +12,20 @@ import { parseShown } from '../loop/open-step';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
 import type { CallLog } from '../loop/call-log';
 import type { RecordedOutput, ToolWorkspace } from '../tools/tool-types';
+import { type HandedEntry, type HandedHistory, selectForHandoff } from './handed-history';
 import type { EarlierCall, History } from './types';
-import { hashInput, isCompletedWrite } from './writes';
+import { hashInput, isToolCallKey, mayHaveChanged } from './writes';
 
 export interface HistorySource {
   readonly transcript: { readonly messages: readonly ModelMessage[]; readonly state: LoopState };
   readonly replacedWrites: readonly ReplacedWrite[];
-  /** The failed calls that a handoff has passed on, with the keys for their second tries. */
-  readonly handedFailures: readonly EarlierCall[];
+  /** The calls of the agents that have handed the conversation over. */
+  readonly handed: readonly HandedEntry[];
   /** The agent's option. */
   readonly parallelWrites?: boolean | undefined;
   /** Returns undefined for an undeclared tool. */
   readonly describe: (name: string) => Pick<EarlierCall, 'isWrite' | 'isTolerated'> | undefined;
+  readonly isDelegate: (name: string) => boolean;
 }
 
 /** The fields of `ToolRun` that have earlier calls. */
@@ -45,6 +46,8 @@ export interface ComparedCall {
 export class CallHistory {
   /** The results that this attempt has delivered, by the tool's name and the input's hash. */
   private readonly results = new Map<string, RecordedOutput>();
+  /** The entries of the log, each described only once. */
+  private readonly own: EarlierCall[] = [];
 
   constructor(
     private readonly tools: CallState,
@@ -62,14 +65,15 @@ export class CallHistory {
 
   /** Returns true if a call of this tool may turn out to be a repeat. */
   mayRepeat(name: string): boolean {
-    const isDone = (call: EarlierCall): boolean => call.name === name && call.outcome === 'done';
-    return this.isWrite(name) && (this.source.replacedWrites.length > 0 || this.listEnded().some(isDone));
+    const hasRun = (call: EarlierCall): boolean =>
+      call.name === name && (call.outcome === 'done' || (call.isUncertain ?? call.isPartlyDone ?? false));
+    return this.isWrite(name) && (this.source.replacedWrites.length > 0 || this.listEnded().some(hasRun));
   }
 
   /** Returns true if a write of this turn has made the results of the replaced turns stale. A delegate cannot see that write. */
   hasOutdatedReplaced({ calls }: History): boolean {
     const { length } = this.source.replacedWrites;
-    return length > 0 && calls.slice(length).some(isCompletedWrite);
+    return length > 0 && calls.slice(length).some(mayHaveChanged);
   }
 
   read({ name, input, identity }: ComparedCall, waited: readonly EarlierCall[]): History {
@@ -83,6 +87,7 @@ export class CallHistory {
         ...omitUndefined({
           workspace,
           key: write.key,
+          lasting: write.outcome === 'threw' || undefined,
           isUncertain: write.outcome === 'unknown' || undefined,
         }),
       }),
@@ -90,15 +95,15 @@ export class CallHistory {
     const ofCaller: EarlierCall[] = this.tools.attempt.followsWrite
       ? [{ input: '', outcome: 'done', isWrite: true }]
       : [];
-    const earlier = [...replaced, ...ofCaller, ...this.listEnded()];
+    const inherited = [...replaced, ...ofCaller, ...this.listHanded()];
     const { messageAt } = this.source.transcript.state;
     return {
       isWrite: this.isWrite(name),
       input: hash,
       workspace,
-      calls: [...earlier, ...waited],
+      calls: inherited.concat(this.listOwn(), waited),
       waited,
-      messageAt: messageAt === undefined ? 0 : earlier.length - this.tools.log.calls.length + messageAt,
+      messageAt: messageAt === undefined ? 0 : inherited.length + messageAt,
     };
   }
 
@@ -106,7 +111,8 @@ export class CallHistory {
   complete({ name, ...call }: Omit<EndedCall, 'answer'>): EarlierCall {
     const traits = name === undefined ? undefined : this.source.describe(name);
     // An undeclared tool may be a misspelled write.
-    return traits === undefined ? { ...call, isWrite: true } : { ...call, name: name as string, ...traits };
+    if (traits === undefined) return { ...call, isWrite: true };
+    return { ...call, name: name as string, ...traits, ...(call.hasOnlyRead && { isWrite: false }) };
   }
 
   keepResult(name: string, input: unknown, { output, modelOutput }: RecordedOutput): void {
@@ -123,23 +129,34 @@ export class CallHistory {
     return this.results.get(`${name} ${hash}`) ?? this.findShown(name, hash) ?? ofReplacedTurn;
   }
 
-  private listEnded(): EarlierCall[] {
-    const { attempt, agent, log, workspace } = this.tools;
-    const handed = (attempt.handedWrites ?? []).map(parseHandedCall).map(
-      ({ name, input, isRefused, isUnanswered, hasOpenWork, agent: caller }): EarlierCall => ({
-        name,
-        input,
-        isWrite: true,
-        ...(isRefused ? { outcome: 'refused', isDenied: true } : { outcome: 'done' }),
-        ...(isUnanswered && { outcome: 'failed', isUnanswered }),
-        ...(hasOpenWork && { hasOpenWork }),
-        ...omitUndefined({
-          workspace: workspace?.version.artifact,
-          isOfOtherAgent: caller !== agent || undefined,
-        }),
-      }),
-    );
-    return [...handed, ...this.source.handedFailures, ...log.calls.map((call) => this.complete(call))];
+  /** Returns the calls of this conversation, including those before a handoff. */
+  listEnded(): EarlierCall[] {
+    return this.listHanded().concat(this.listOwn());
+  }
+
+  listHanded(): EarlierCall[] {
+    const { agent, workspace } = this.tools;
+    return this.source.handed.map(({ agent: caller, key, ...call }): EarlierCall => {
+      // A tool of one agent may have the name of another agent's delegate.
+      const isOfSameKind = key !== undefined && isToolCallKey(key) !== this.source.isDelegate(call.name ?? '');
+      const facts = omitUndefined({
+        key: isOfSameKind ? key : undefined,
+        workspace: workspace?.version.artifact,
+        isOfOtherAgent: caller !== agent || undefined,
+      });
+      return { ...call, ...facts };
+    });
+  }
+
+  listForHandoff(): HandedHistory {
+    const { handed, transcript } = this.source;
+    const own = selectForHandoff(this.listOwn(), this.tools.agent, transcript.state.messageAt);
+    return { earlier: handed, own };
+  }
+
+  private listOwn(): readonly EarlierCall[] {
+    for (const call of this.tools.log.calls.slice(this.own.length)) this.own.push(this.complete(call));
+    return this.own;
   }
 
   /** Later attempts do not get the result of a step, so it comes from the text that the model has read. */

@@ -11,6 +11,7 @@ import { guardAddress } from './address-rule';
 import { askByApproval } from './approval-rule';
 import { refuseByCalls } from './calls-rule';
 import { refuseAtLimit } from './limit-rule';
+import { guardPartialWork } from './partial-work-rule';
 import { askInFork, askInReplacement, reuseInReplacement } from './restart-rules';
 import { applyTrust } from './trust-rule';
 import type { GateFacts, Rule, Terms, Verdict } from './types';
@@ -26,6 +27,7 @@ const RULES: readonly Rule[] = [
   refuseAfterNo,
   reuseInReplacement,
   guardEqualWrite,
+  guardPartialWork,
   refuseAfterFailure,
   askInFork,
   askInReplacement,

@@ -54,13 +54,13 @@ export interface History {
 }
 
 export interface EarlierCall extends Omit<EndedCall, 'answer'> {
+  /** Absent for a call of the open answer, of a replaced turn, or from before a handoff. */
+  readonly answer?: number;
   readonly isWrite: boolean;
   /** True if the program tolerates a failure of its tool. */
   readonly isTolerated?: boolean;
   /** Present if another agent made it before a handoff. Its tool may have only the same name. */
   readonly isOfOtherAgent?: true;
-  /** Present if a replaced turn has left it without a known outcome. */
-  readonly isUncertain?: true;
 }
 
 export interface Untrusted {
@@ -112,6 +112,7 @@ export type Ruling =
         | 'fork'
         | 'replacement'
         | 'repeat'
+        | 'partialWork'
         | 'unknownOutcome'
         | 'stored';
       readonly terms: Terms;

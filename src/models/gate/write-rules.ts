@@ -1,6 +1,6 @@
 /** The rules that judge a call by the calls before it. A call that an earlier attempt has begun has passed them. */
 import type { EarlierCall, GateFacts, History, Rule } from './types';
-import { isCompletedWrite } from './writes';
+import { isCompletedWrite, mayHaveChanged } from './writes';
 
 /** After a write that did not complete, the later writes of its answer do not run. They may depend on it. */
 export const refuseAfterFailure: Rule = ({ name, hasBegun, history }) => {
@@ -47,7 +47,7 @@ export const guardEqualWrite: Rule = (facts) => {
   if (last === undefined || standing.length < (count?.min ?? 0)) return undefined;
   const hasChanged = history.calls
     .slice(history.calls.indexOf(last) + 1)
-    .some((call) => isCompletedWrite(call) || call.isUnanswered);
+    .some(mayHaveChanged);
   const isStale = hasChanged || last.workspace !== history.workspace;
   if (!isStale && !last.isRepeat && !last.isOfOtherAgent && !last.isUncertain && !last.isPartlyDone)
     return { kind: 'reuse', reason: 'repeat' };
@@ -66,6 +66,7 @@ export function isEqual(call: EarlierCall, { name, history }: Pick<GateFacts, 'n
   return call.name === name && call.input === history?.input;
 }
 
-function mayBeInEffect({ outcome, isIdle, hasOpenWork, isUncertain, isPartlyDone }: EarlierCall): boolean {
-  return isUncertain === true || isPartlyDone === true || (outcome === 'done' && !isIdle && !hasOpenWork);
+function mayBeInEffect(call: EarlierCall): boolean {
+  const { isWrite, outcome, isIdle, hasOpenWork, isUncertain, isPartlyDone } = call;
+  return isUncertain ?? isPartlyDone ?? (isWrite && outcome === 'done' && !isIdle && !hasOpenWork);
 }

@@ -1,7 +1,6 @@
 /** Notes how each call of a write tool or a delegate has ended. The gate, the final check and the warnings read this log. */
 import type { ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
 import type { CallOutcome } from '../../core/delegation/classify-call';
-import { formatHandedCall } from '../../core/delegation/handed-calls';
 import type { CallRecord } from '../../core/delegation/types';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { EndedCall } from '../../storage/transcript/entries';
@@ -45,9 +44,6 @@ export interface LoggedCall {
   readonly isOfProvider: boolean;
 }
 
-/** The state of a task has these calls for each handoff. */
-const CALLS_PER_HANDOFF = 25;
-
 export class CallLog {
   readonly calls: EndedCall[] = [];
   /** The calls that {@link add} has added last. */
@@ -82,7 +78,6 @@ export class CallLog {
       ...(refused && { outcome: 'refused', isDenied: true }),
       ...('failure' in result && leavesWork && { lasting: true }),
       ...(isIdle && { isIdle }),
-      ...(hasOpenWork && reports?.listed.some(({ partlyDone }) => partlyDone) && { isPartlyDone: true }),
       ...omitUndefined({ warnings, hasOpenWork }),
     });
   }
@@ -122,22 +117,6 @@ export class CallLog {
   private findStarted({ toolCallId, input }: NotedCall): StartedCall | undefined {
     const withId = this.started.filter((call) => call.toolCallId === toolCallId);
     return withId.findLast((call) => call.input === input) ?? withId.at(-1);
-  }
-
-  /**
-   * Returns the latest calls that have written, or that a person has refused, for a handoff. `messageAt`: the number of
-   * calls before a person's latest message, which ends their refusals.
-   */
-  listForHandoff(isWrite: (name: string) => boolean, messageAt = 0): string[] {
-    const handed = this.calls.flatMap((call, index) => {
-      const { name, input, outcome, isIdle, isRepeat, isDenied, isSkipped, isUnanswered, hasOpenWork } = call;
-      const isRefused = isDenied === true && !isSkipped && index >= messageAt;
-      const hasWritten = name !== undefined && isWrite(name) && outcome === 'done' && !isIdle && !isRepeat;
-      return name !== undefined && (isRefused || hasWritten || isUnanswered)
-        ? [formatHandedCall({ name, input, isRefused, isUnanswered, hasOpenWork })]
-        : [];
-    });
-    return handed.slice(-CALLS_PER_HANDOFF);
   }
 
   /** Adds the results of an answer. `matters`: false for a tool that only reads. */

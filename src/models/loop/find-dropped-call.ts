@@ -1,5 +1,5 @@
 /** Recognises a dropped call. `dropped-call.ts` defines the term, and sends such an answer back. */
-import { parseHandedCall } from '../../core/delegation/handed-calls';
+import { mayHaveChanged } from '../gate/writes';
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { HoldTest } from '../streams/live-answers';
 import { hasFinalText, readAnswerText } from '../output/answer-text';
@@ -32,9 +32,8 @@ export function listTools({ settings, delegation }: Conversing<unknown>): string
 
 /** Returns the agent's own tools that have completed a write before a handoff gave it the conversation. */
 export function listHandedTools(conversation: Conversing<unknown>): string[] {
-  const names = (conversation.attempt.handedWrites ?? [])
-    .map(parseHandedCall)
-    .flatMap(({ name, isRefused }) => (isRefused ? [] : [name]));
+  const handed = conversation.tools.history?.listHanded() ?? [];
+  const names = handed.filter(mayHaveChanged).map(({ name }) => name);
   return listTools(conversation).filter((tool) => names.includes(tool));
 }
 

@@ -13,6 +13,7 @@ import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { EndedCall } from '../../storage/transcript/entries';
 import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
+import type { EarlierCall } from '../gate/types';
 import type { AgentPart, AskAside, EndedHandoff, GivenAnswer, UnfinishedWork } from '../loop/agent-part';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';
 import type { Conversing } from '../loop/transcript';
@@ -136,27 +137,36 @@ class FinalCheck implements AgentPart {
     if (cutOff === 'repairs' && repairs >= REPAIRS_MAXIMUM) return undefined;
     const hasWritten = conversation.tools.log.calls
       .slice(uncheckedCalls)
-      .some((call) => this.hasWrittenOutside(call));
+      .some((call) => call.outcome === 'done' && !call.isIdle && this.mayWriteOutside(call));
     return hasWritten ? cutOff : undefined;
   }
 
   /** Returns true, and marks the step's report, if a user or a calling model decides what happens next. */
   private reportInsteadOfFailing({ attempt, context, transcript, tools }: Conversation): boolean {
     if (attempt.isReadByModel !== true && turnOfTask(context.task) === undefined) return false;
-    const isPartlyDone = tools.log.calls.some(
-      (call) => this.hasWrittenOutside(call) && (!call.hasOpenWork || call.isPartlyDone),
-    );
-    Object.assign(transcript.state, { isUnfinished: true, isPartlyDone: isPartlyDone || undefined });
+    const writes = (tools.history?.listEnded() ?? []).filter((call) => this.mayWriteOutside(call));
+    const isPartlyDone = writes.some(mayBeComplete);
+    Object.assign(transcript.state, {
+      isUnfinished: true,
+      isPartlyDone: isPartlyDone || undefined,
+      isUncertain: (!isPartlyDone && writes.some((call) => call.lasting ?? call.isUncertain)) || undefined,
+    });
     return true;
   }
 
-  private hasWrittenOutside({ name, outcome, isIdle }: EndedCall): boolean {
-    return outcome === 'done' && !isIdle && (name === undefined || this.kinds.writesOutside(name));
+  private mayWriteOutside({ name, hasOnlyRead }: Pick<EndedCall, 'name' | 'hasOnlyRead'>): boolean {
+    return !hasOnlyRead && (name === undefined || this.kinds.writesOutside(name));
   }
 
   private delegateOf({ name }: EndedCall): ReturnType<Delegates['get']> {
     return name === undefined ? undefined : this.delegates.get(name);
   }
+}
+
+/** Returns true if a call has completed a write. An MCP server that has not answered may have, and so may `once`. */
+function mayBeComplete(call: EarlierCall): boolean {
+  const { outcome, isIdle, hasOpenWork, isPartlyDone, isUnanswered, hasUsedOnce } = call;
+  return isPartlyDone ?? isUnanswered ?? hasUsedOnce ?? (outcome === 'done' && !isIdle && !hasOpenWork);
 }
 
 /** Returns false if 0.7.0 or an earlier release has requested the latest answer. Such an answer keeps its terms. */

@@ -7,7 +7,6 @@ import type { CallExcerpt, EndedCall } from '../../storage/transcript/entries';
 import { withoutMarks } from '../../util/untrusted';
 import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
-import { countsAsWrite } from '../gate/writes';
 import type { LoggedCall } from '../loop/call-log';
 import type { AgentTools } from '../tools/agent-tools';
 import type { ToolRun } from '../tools/tool-run';
@@ -33,9 +32,7 @@ export class WriteKinds {
 
   /** Returns true for a write tool that belongs to no workspace or memory, and for a delegate that can write. */
   isWrite(name: string): boolean {
-    const { mayWrite, loop } = this.agentTools;
-    if (!mayWrite(name) || this.tools.isDroppedWithAgent(name)) return false;
-    return this.delegates.has(name) || countsAsWrite(loop.rights(name));
+    return this.agentTools.mayWrite(name) && !this.tools.isDroppedWithAgent(name);
   }
 
   /** Like {@link isWrite}, but false for a delegate that can change only a workspace or a memory. */

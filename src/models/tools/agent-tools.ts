@@ -3,6 +3,7 @@ import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
+import { countsAsWrite } from '../gate/writes';
 import type { AgentPart, PartTools } from '../loop/agent-part';
 import type { Conversation } from '../loop/conversation-options';
 import type { OpenedLoop } from '../loop/loop-factory';
@@ -22,7 +23,7 @@ export interface AgentTools {
   /** The names of all tools, including those that `prepare` has left out. */
   readonly declaredNames: readonly string[];
   readonly inactiveServers: NonNullable<OpenedLoop['inactiveServers']>;
-  /** Returns true for a write tool, and for a delegate that can write. */
+  /** Returns true for a write tool, and for a delegate that can write. It believes an MCP server, so trust must not use it. */
   readonly mayWrite: (name: string) => boolean;
 }
 
@@ -43,7 +44,7 @@ export function collectTools<Input, Output>(
   const activeDelegates = new Map([...delegates].filter(([tool]) => activeTools?.includes(tool) ?? true));
   const mayWrite = (tool: string): boolean => {
     const delegate = delegates.get(tool);
-    if (delegate === undefined) return isWriteTool(loop, tool);
+    if (delegate === undefined) return isWriteTool(loop, tool) && countsAsWrite(loop.rights(tool));
     return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
   };
   return { loop, activeDelegates, declaredNames, inactiveServers, mayWrite };

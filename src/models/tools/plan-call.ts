@@ -156,14 +156,15 @@ function describeUse(
   { asks, hasApproval, cause, ...terms }: Terms,
 ): Terms & Pick<BegunTool, 'input'> {
   const isInputAsSent = requested === undefined || canonicalJson(input) === canonicalJson(requested.sent);
+  const isExclusive = rights.effect !== 'read' || hasApproval;
   return omitUndefined({
     input: isInputAsSent ? undefined : input,
     asks,
     hasApproval,
     cause,
     ...terms,
-    exclusive: rights.effect !== 'read' || hasApproval || undefined,
-    isRead: (rights.effect === 'read' && hasApproval) || undefined,
+    exclusive: isExclusive,
+    isRead: (isExclusive && !countsAsWrite(rights)) || undefined,
     trusted: rights.trusted || undefined,
   });
 }

@@ -100,6 +100,8 @@ export interface RecordedOutput {
   readonly note?: string;
   /** Present if an MCP server did not answer the call, so that it may have had an effect. */
   readonly isUnanswered?: true;
+  /** Present if the tool has thrown after it called `once`. */
+  readonly hasUsedOnce?: true;
 }
 
 /** The expected output of a tool that runs in the browser. */

@@ -60,11 +60,11 @@ async function describeWrite(
     if (target !== 'outside' || entry.use === undefined) return undefined;
     const record = (await journal.recall(entry.call))?.result;
     const key = entry.use.key ?? makeToolCallKey(journal.action, entry.use.id);
-    // An MCP server gets no key, so a call that it has not answered must not run again unasked.
-    const isUnanswered = valueAt(record, ['isUnanswered']) === true;
+    // The key protects neither a call that an MCP server has not answered, nor the effects of `once` in another turn.
+    const isUnknown = ['isUnanswered', 'hasUsedOnce'].some((field) => valueAt(record, [field]) === true);
     return {
       identity: identifyToolCall(agent, entry.use.id),
-      outcome: isUnanswered ? 'unknown' : outcome,
+      outcome: isUnknown ? 'unknown' : outcome,
       ...(outcome === 'completed' ? { result: pickResult(record) } : { key }),
     };
   }
