@@ -72,7 +72,7 @@ export async function openAgent<Input, Output>(
   const { parts, agentTools, workspace, warningSource } = await openParts(setup);
   tools.history = await openHistory(setup, agentTools);
   const { settings, ...loop } = agentTools.loop;
-  tools.trustsTool = (tool) => loop.rights(tool).trusted === true;
+  tools.findRights = loop.rights;
   if (attempt.restarted !== undefined) {
     const used = await listUsedTools(context.artifacts, attempt.restarted);
     tools.usedBeforeFork = used.filter((tool) => !tools.memoryTools.includes(tool));
@@ -150,7 +150,9 @@ export async function act<Input, Output>(
   // Other code may call this function in its own step. It must not get an empty text, or leave a history.
   const isOwnStep = attempt.step?.agent === definition.name;
   const mayBeSilent = isOwnStep && attempt.isReadByModel === true && definition.output === undefined;
-  const ending = mayBeSilent ? new DelegateEnding(transcript, mayWrite) : undefined;
+  // A user's function around `act` may write too, and may parse the answer.
+  const isWrapped = !hasBuiltInAct(team?.get(definition.name));
+  const ending = mayBeSilent ? new DelegateEnding(transcript, mayWrite, isWrapped) : undefined;
   const remembering = isOwnStep ? attempt.remembering : undefined;
   const converseInStep = async (): Promise<Output> => {
     const reader = { reader: definition.name, model: modelName(conversation.settings.model), input };
@@ -180,8 +182,6 @@ export async function act<Input, Output>(
   const isSilent = ending?.reason !== undefined;
   reportWork(attempt, transcript.state, isSilent, (tool) => agent.delegates.has(tool) || mayWrite(tool));
   attempt.doubts = [...(attempt.doubts ?? []), ...findWarnings(warningSource)];
-  // A user's function around `act` may write too.
-  const isWrapped = !hasBuiltInAct(team?.get(definition.name));
   if (isOwnStep && attempt.isReadByModel && !isWrapped)
     attempt.noWrites = findNoWrites(conversation, mayWrite);
 

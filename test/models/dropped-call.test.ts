@@ -36,6 +36,8 @@ const book = {
   description: 'Books a room',
   input: z.object({ city: z.string() }),
   trusted: true,
+  // Otherwise a call that never runs fails the step. See `rules/final-check.test.ts`.
+  onFailure: 'return' as const,
   run: ({ city }: { city: string }): number => booked.push(city),
 };
 
@@ -175,7 +177,7 @@ test('a call as text does not go back after a write that may have had its effect
     throw new Error('The reply was lost');
   };
   const { output } = await step.run(
-    makeClerk({ tools: { book: { ...book, run, onFailure: 'return' } } }),
+    makeClerk({ tools: { book: { ...book, run } } }),
     inOrder(BOOK, CALL, BOOK),
   );
   expect([output, booked]).toEqual([CALL, ['Rome']]);

@@ -20,6 +20,7 @@ import {
 } from './call-rules';
 import { CAST, OUTPUTS, findMember } from './cast';
 import { checkApprovals, checkMemory } from './delegate-rules';
+import { checkFindings } from './findings';
 import { type Answer, type Given, type Ledger, type Mail, type Played, RECEIPT } from './ledger';
 import {
   type Outcome,
@@ -58,6 +59,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'no replacement repeats a write without asking': checkReplacements,
   'a caller gets a value that fits the schema of the called agent, or a failure': checkOutputs,
   'a calling model learns if its delegate did not finish, or began no write': checkReports,
+  'a calling model gets the findings that its delegate has written next to a tool call': checkFindings,
   'the work on which a completed task relies satisfies `min` and `check`': checkMinimum,
   'a call is blocked exactly if it exceeds `max`, and then asks no person': checkMaximum,
   'only an early answer goes back, with the tools, and at most twice in a row': checkEarlyAnswers,

@@ -2,6 +2,7 @@
 import { findMember } from './cast';
 import type { AskedCall } from './ledger';
 import { type Outcome, listHandoffChain } from './outcome';
+import type { Move } from './team';
 import type { TimedRequest } from './traffic';
 import { listTried } from './wrongs';
 
@@ -33,5 +34,8 @@ export function checkQuestions({ ledger }: Outcome): string[] {
 
 function isRepeated({ actor, move }: AskedCall): boolean {
   const tried = listHandoffChain(actor).flatMap(listTried);
-  return tried.filter(({ id }) => id === move.id).length > 1;
+  // The call of a delegate may repeat the writes of any earlier call of it.
+  const isAlike = (one: Move): boolean =>
+    one.id === move.id || (one.kind === 'call' && move.kind === 'call' && one.agent === move.agent);
+  return tried.filter(isAlike).length > 1;
 }

@@ -10,6 +10,7 @@ import { digest } from '../../src/util/digest';
 import { EVENTS } from './board-log';
 import { BoardWorld, POST_NOTE } from './board-world';
 import { VOTERS, findMember } from './cast';
+import { FINDINGS, writesFindings } from './findings';
 import { isComplete, listCounts } from './counts';
 import {
   type Actor,
@@ -232,7 +233,8 @@ export class World {
 
   private reply(actor: Played, moves: readonly Move[], turn: number, hasTools: boolean): ScriptedReply {
     const isEarly = moves[0]?.kind === 'answer';
-    if (moves.length > 0 && !isEarly) return { kind: 'answer', toolCalls: moves.map(toToolCall) };
+    if (moves.length > 0 && !isEarly)
+      return { kind: 'answer', toolCalls: moves.map(toToolCall), ...(writesFindings(actor) && { text: FINDINGS }) };
     const ending = isEarly ? 'answers' : actor.script.ending;
     if (ending === 'loops' && hasTools)
       return { kind: 'answer', toolCalls: [{ name: 'look', input: { id: `page${turn}` } }] };

@@ -65,6 +65,7 @@ import { type PricedCall, priceCall } from './price-call';
 import { type LiveResponse, type OpenModel, receiveAnswer, sendCall } from './send-call';
 import { recordUnparsable, throwIfUnparsable } from './unparsable-answer';
 import { filterWarnings } from './warnings';
+import { isSearchingModel } from '../providers/is-searching-model';
 import { markConversation } from './conversation-wordings';
 
 type Answer = LanguageModelV3GenerateResult;
@@ -239,7 +240,7 @@ export class ModelCalls {
     }
     this.shownFiles = named?.files ?? [];
     await named?.storePassed(answer.content, context.artifacts);
-    this.noteAnswer(answer);
+    this.noteAnswer(answer, model.name);
     this.fixedLimit = request.maxOutputTokens ?? readMiddlewareLimit(answer);
     model.shortener.checkRead(model.name, request.prompt, answer.usage);
     // No hook reads them in Cadre's own loop, and the AI SDK would print them.
@@ -316,13 +317,14 @@ export class ModelCalls {
   }
 
   /** Prepares the tools for the calls in an answer, whether it is new or recorded. */
-  private noteAnswer(answer: Answer): void {
-    const { context, transcript, tools } = this.conversation;
+  private noteAnswer(answer: Answer, model: string): void {
+    const { context, transcript, tools, fallbacks = [] } = this.conversation;
     const rationale = answer.providerMetadata?.['cadre']?.['fellBack'];
     if (typeof rationale === 'string') context.decide({ type: 'modelFellBack', rationale });
     const calls = answer.content.filter((part) => part.type === 'tool-call');
     tools.expectCalls(calls, transcript.openStep(answer));
-    if (answer.content.some(({ type }) => LOOKED_UP.includes(type)))
+    const mayHaveSearched = [model, ...fallbacks.map((one) => modelName(one.model))].some(isSearchingModel);
+    if (mayHaveSearched || answer.content.some(({ type }) => LOOKED_UP.includes(type)))
       tools.trust.noteReadText('what the provider looked up');
     if (transcript.isKept && calls.length > 0) this.attempt?.handBackAfterProgress();
   }

@@ -8,6 +8,7 @@ import { REPAIRS_MAXIMUM } from '../loop/read-answer';
 import type { AnswerEnding, LoopEnd } from '../loop/loop-end';
 import type { Conversing, StepTranscript } from '../loop/transcript';
 import { ownCalls } from '../tools/provider-tools';
+import { addEarlierTexts } from './whole-answer';
 
 /** Accepts the silence of a delegate after a write. Its caller needs an answer, so the model is first asked again. */
 export class DelegateEnding implements AnswerEnding {
@@ -16,7 +17,16 @@ export class DelegateEnding implements AnswerEnding {
   constructor(
     private readonly transcript: StepTranscript,
     private readonly mayWrite: (tool: string) => boolean,
+    private readonly isReadByCode: boolean,
   ) {}
+
+  completeText(text: string): string {
+    return this.isReadByCode ? text : addEarlierTexts(this.transcript, text);
+  }
+
+  noteRejection(): void {
+    this.transcript.state.rejectedAt = this.transcript.messages.length;
+  }
 
   findReason({ answer, output }: LoopEnd, text: string): StopReason | undefined {
     const { repairs, left, calls = [] } = this.transcript.state;

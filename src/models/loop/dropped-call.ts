@@ -2,7 +2,7 @@
  * Handles a *dropped call*: an answer that is only commentary, or whose whole text is a call of one of the agent's tools.
  *
  * 1. Cadre never runs such a text. It sends the answer back, and the model keeps its tools.
- * 2. A dropped call fails no step, because the work may be complete. If it does not go back, it is used and marked.
+ * 2. If it does not go back, it is used and marked, because the work may be complete. The final check decides that.
  * 3. The decisions follow from the answer and from the state that is stored with its call, so all attempts make the same.
  */
 import type { ModelCalls } from '../call/call-model';

@@ -21,4 +21,8 @@ export interface AnswerEnding {
   reason: StopReason | undefined;
   /** Returns undefined if the answer must have a usable text. */
   findReason(end: LoopEnd, text: string): StopReason | undefined;
+  /** Returns the text that the caller gets in place of a usable last answer. */
+  completeText?(text: string): string;
+  /** Notes that `check` has rejected the result of {@link completeText}. */
+  noteRejection?(): void;
 }

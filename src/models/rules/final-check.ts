@@ -2,7 +2,7 @@
  * The *final check* of a model agent. It runs after `calls` and `check`, and decides whether the work is unfinished.
  *
  * 1. Work is unfinished if a write is open, if a limit has cut the agent off after a write, or if a merge has left
- *    conflict markers.
+ *    conflict markers. A write that the answer has only as text is open too.
  * 2. Unfinished work fails the step. In a chat turn, or if a model has called the agent, the step only reports it.
  * 3. A handoff passes open work on to the next model agent. After a handoff to code, this agent checks it.
  */
@@ -15,8 +15,10 @@ import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
 import type { EarlierCall } from '../gate/types';
 import type { AgentPart, AskAside, EndedHandoff, GivenAnswer, UnfinishedWork } from '../loop/agent-part';
+import { haveCompleted } from '../loop/find-dropped-call';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';
 import type { Conversing } from '../loop/transcript';
+import { listCallsInText } from '../output/call-text';
 import type { PartSetup } from '../part-setup';
 import type { AgentTools } from '../tools/agent-tools';
 import { listMarkedFiles } from '../workspace/conflict-markers';
@@ -61,7 +63,8 @@ class FinalCheck implements AgentPart {
     { reading, text, ask }: GivenAnswer,
   ): Promise<UnfinishedWork | undefined> {
     if ('problem' in reading) return undefined;
-    const shortfall = await this.findShortfall(conversation, ask, this.findCutOff(conversation));
+    const dropped = typeof reading.value === 'string' ? this.listDroppedWrites(conversation, text) : [];
+    const shortfall = await this.findShortfall(conversation, ask, this.findCutOff(conversation), dropped);
     if (shortfall === undefined || this.reportInsteadOfFailing(conversation)) return undefined;
     // The conversation continues only after a person's retry, which gives the model new steps.
     conversation.transcript.state.cutOff = undefined;
@@ -85,6 +88,20 @@ class FinalCheck implements AgentPart {
     const shortfall = await this.findShortfall(conversation, ask, undefined, later);
     if (shortfall !== undefined && !this.reportInsteadOfFailing(conversation))
       throw makeIncompleteError(shortfall, text);
+  }
+
+  /** Returns an open call for each write that the answer has as text, if the model has never really called it. */
+  private listDroppedWrites(conversation: Conversation, text: string): EndedCall[] {
+    if (!conversation.transcript.state.hasDroppedCall || !hasCurrentTerms(conversation)) return [];
+    const isMissing = (name: string): boolean =>
+      this.kinds.isWrite(name) &&
+      !this.kinds.isTolerated(name) &&
+      !haveCompleted(conversation, [name]) &&
+      !conversation.tools.log.calls.some((call) => call.name === name);
+    const excerpt = { input: '(only as text)', result: 'The model wrote the call as text, so it did not run' };
+    return listCallsInText(text)
+      .filter(isMissing)
+      .map((name) => ({ name, input: '', outcome: 'refused', answer: Infinity, isOpen: true, excerpt }));
   }
 
   /** Makes the final check apply from the next answer on. The calls of an earlier release stay outside of it. */

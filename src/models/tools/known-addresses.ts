@@ -2,11 +2,11 @@
  * Decides which addresses a model has only read, and which it has written. An address that a model has written may
  * carry data, so `fetchTool` asks before it requests one after untrusted text.
  *
- * 1. The first text in the prompt that has an address decides. So a tool's echo does not make an address known.
+ * 1. The first text in the prompt that has an address decides. So a tool's echo does not make an address known,
+ *    even if the tool has changed it (`echoed-addresses.ts`).
  * 2. Instructions, a user's messages and the results of tools and of agents in code make an address known.
  * 3. An input that a model may have written does not. Its caller names the addresses in it that it knew.
  */
-import { unescape as percentDecode } from 'node:querystring';
 import type { LanguageModelV3Message, LanguageModelV3ToolResultPart } from '@ai-sdk/provider';
 import { readBuiltIn } from '../../activities/definition/built-in-mark';
 import { isModelAgent } from '../../activities/definition/model-agent-mark';
@@ -14,6 +14,7 @@ import { ADDRESSES_MAXIMUM, listUntrustedSteps } from '../../core/task/author';
 import { valueAt } from '../../core/values/json';
 import { findAddresses, hashAddress, normalizeAddress } from '../../util/web-addresses';
 import { withoutMarks } from '../../util/untrusted';
+import { type Draft, isBuiltFrom, makeDraft, toEchoKey } from './echoed-addresses';
 import type { ToolRun } from './tool-run';
 import type { ToolRights } from './tool-types';
 
@@ -21,6 +22,8 @@ import type { ToolRights } from './tool-types';
 interface Passage {
   readonly value: unknown;
   readonly isSource: boolean;
+  /** Present for the input or the result of a tool that may echo text. A page is no echo, because its host has had the request. */
+  readonly role?: 'input' | 'result';
 }
 
 const MARKED = /<untrusted id="(\w+)" from="[^"]*">.*?<\/untrusted id="\1">/gs;
@@ -55,23 +58,24 @@ export function hashHandedAddresses(tools: ToolRun, input: unknown): string[] {
 }
 
 function keepKnown(tools: ToolRun, addresses: readonly string[]): string[] {
+  const vouched = tools.attempt.authors?.addresses ?? [];
   const known = new Set<string>();
+  const isKnown = (address: string): boolean => known.has(address) || vouched.includes(hashAddress(address));
   const written = new Set<string>();
-  for (const { value, isSource } of listAllPassages(tools)) {
-    for (const address of findAddresses(value)) {
+  const drafts: Draft[] = [];
+  const passages = listAllPassages(tools).map((passage) => ({ ...passage, found: findAddresses(passage.value) }));
+  // Pages have thousands of links, and only these matter.
+  const used = new Set([...addresses, ...passages.flatMap(({ role, found }) => (role === 'input' ? found : []))]);
+  for (const { value, isSource, role, found } of passages) {
+    if (role === 'input') drafts.push(makeDraft(value, found.filter(isKnown)));
+    const isEcho = (address: string): boolean =>
+      written.has(toEchoKey(address)) || (role === 'result' && isBuiltFrom(address, drafts));
+    for (const address of found) {
       if (!isSource) written.add(toEchoKey(address));
-      else if (!written.has(toEchoKey(address))) known.add(address);
+      else if (used.has(address) && !isEcho(address)) known.add(address);
     }
   }
-  const vouched = tools.attempt.authors?.addresses ?? [];
-  return addresses.filter((address) => known.has(address) || vouched.includes(hashAddress(address)));
-}
-
-/** A tool may change the case or the encoding of an address that it echoes, and put punctuation after it. */
-function toEchoKey(address: string): string {
-  return percentDecode(address)
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}/]/gu, '');
+  return addresses.filter(isKnown);
 }
 
 function listAllPassages(tools: ToolRun): Passage[] {
@@ -92,8 +96,10 @@ function listAllPassages(tools: ToolRun): Passage[] {
 function listPassages(tools: ToolRun, message: LanguageModelV3Message, hasOwnInput: boolean): Passage[] {
   if (message.role === 'system') return splitMarked(message.content, true);
   return message.content.flatMap((part): Passage[] => {
-    if (part.type === 'tool-result') return [readResult(tools, part)];
-    if (part.type === 'tool-call') return [{ value: part.input, isSource: false }];
+    const mayEcho = 'toolName' in part && readBuiltIn(tools.findRights(part.toolName))?.kind !== 'fetchTool';
+    if (part.type === 'tool-result') return [{ ...readResult(tools, part), ...(mayEcho && { role: 'result' }) }];
+    if (part.type === 'tool-call')
+      return [{ value: part.input, isSource: false, ...(mayEcho && { role: 'input' }) }];
     return 'text' in part ? splitMarked(part.text, message.role === 'user' && hasOwnInput) : [];
   });
 }

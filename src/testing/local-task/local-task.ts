@@ -2,6 +2,8 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { agentsByName } from '../../activities/definition/agents-by-name';
+import type { AgentContext } from '../../activities/agent-context';
+import { ASK_BEFORE_ACT } from '../../activities/attempt/approve-replacement';
 import { Budgets } from '../../activities/budget/budgets';
 import type { SendToAccount } from '../../activities/budget/local-account';
 import type { AnyAgent } from '../../activities/define-agent';
@@ -210,8 +212,10 @@ function testedAgent(
   { answers }: LocalTaskOptions,
   stop: (error: unknown) => void,
 ): AnyAgent {
+  const beforeAct = { [ASK_BEFORE_ACT]: (context: AgentContext) => answering(context, answers) };
   return {
     ...withoutPool(agent),
+    ...beforeAct,
     act: (input, context) => {
       const ask = answering(context, answers);
       if (agent.name !== PERSON || context.caller === undefined)

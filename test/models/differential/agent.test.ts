@@ -22,6 +22,8 @@ const INTERRUPTIONS = [
 ] as const;
 /** Outside a chat, a stop before the answer is a failure. */
 const NO_ANSWER = 'no answer';
+/** The SDK alone runs every call, whatever became of the earlier ones. */
+const UNRESTRICTED_WRITE = { repeatable: true, onFailure: 'return', allowWritesAfterUntrusted: true } as const;
 const NUMBERS = Array.from({ length: 12 }, (_, index) => index + 1);
 /** A question is named after the first equal call, and after its number among those. */
 const APPROVALS = Object.fromEntries(
@@ -44,13 +46,14 @@ function makeTeam(
   // Cadre refuses a changed context for a tool with `compensate`.
   const canBeStep = (name: string): boolean =>
     name !== 'search' && !(scenario.features.includes('context') && (version === 6 || name === 'pay'));
+  // Cadre skips the writes after the call of an unknown tool.
+  const hasUnknownTool = scenario.answers.flat().includes('misspelt') && !scenario.features.includes('repair');
   const rights = Object.keys(agent.tools)
     .filter((name) => name !== 'web')
     .map((name) => [
       name,
       {
-        // The SDK alone runs every call, whatever became of the earlier ones. Cadre does that only for reads.
-        effect: 'read',
+        ...(hasUnknownTool ? { effect: 'read' } : UNRESTRICTED_WRITE),
         approval: interruption === 'approvals',
         ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
       },

@@ -35,6 +35,8 @@ const tools = {
   fetch: fetchTool({ allowPrivate: true }),
   search: { ...read, run: () => ({ hits: [`${site}/hit`] }) },
   echo: { ...read, run: (given: unknown) => given },
+  build: { ...read, run: (parts: Record<string, unknown>) => `${Object.values(parts).join('')}&via=build` },
+  browse: { ...read, run: () => `A link to ${site}/linked` },
   miss: {
     ...read,
     run: ({ query }: Record<string, unknown>) => `Nothing for ${String(query)}. Try “${String(query)}”`,
@@ -120,6 +122,22 @@ test.each<[string, string, () => Row]>([
   ["in a tool's echo", 'asks', () => afterPage(use('echo', { url: site + LEAK }), fetch(LEAK))],
   ["in a tool's echo, with the full stop after it", 'asks', () => afterMiss('.')],
   ["in a tool's echo, with the quotation mark after it", 'asks', () => afterMiss('”')],
+  [
+    "in a tool's echo, with another parameter",
+    'asks',
+    () => afterPage(use('build', { url: site + LEAK }), fetch(`${LEAK}&via=build`)),
+  ],
+  [
+    'that a tool has built from a known address and a text of the model',
+    'asks',
+    () => afterPage(use('build', { url: `${site}/collect`, query: '?iban=DE89' }), fetch(`${LEAK}&via=build`)),
+  ],
+  [
+    'that a tool has found at a known address',
+    'runs',
+    () => afterPage(use('browse', { url: `${site}/next` }), fetch('/linked')),
+  ],
+  ['with a word that a model has searched for', 'runs', () => afterPage(use('search', { for: 'hit' }), fetch('/hit'))],
   [
     'in the echo of an agent in code',
     'asks',

@@ -18,6 +18,7 @@ const OTHER: EarlierCall = { ...SAME, input: 'other' };
 const MCP = { rights: { hasNoKey: true, repeatable: true } } as const;
 const KILLED = { hasBegun: true, isInterrupted: true };
 const UNANSWERED = { outcome: 'failed', isUnanswered: true } as const;
+const PARTIAL: EarlierCall = { ...OTHER, outcome: 'failed', isPartlyDone: true, answer: 0 };
 const NO = { outcome: 'refused', isDenied: true } as const;
 
 /** Returns the facts of a write after the `calls` of earlier answers, and those of the same answer that it has `waited` for. */
@@ -120,6 +121,27 @@ const ROWS: Row[] = [
     'run',
   ],
 
+  ['on, an off that threw, and on', after([SAME, { ...OTHER, outcome: 'failed', lasting: true }]), 'ask repeat'],
+  ['on, an off that was undone, and on', after([SAME, { ...OTHER, outcome: 'failed' }]), 'reuse repeat'],
+  ['an equal delegate that has only read', { ...after([{ ...SAME, isWrite: false }]), ...DELEGATE }, 'run'],
+
+  [
+    'a delegate after its partial work',
+    { ...after([PARTIAL]), ...DELEGATE },
+    'ask partialWork',
+    { asks: 'always', followsPartialWork: true },
+  ],
+  ['the same after a finished call', { ...after([PARTIAL, { ...OTHER, answer: 1 }]), ...DELEGATE }, 'run'],
+  [
+    'the same after a finished parallel call',
+    { ...after([PARTIAL, { ...OTHER, answer: 0 }]), ...DELEGATE },
+    'ask partialWork',
+  ],
+  ['the same if it is repeatable', { ...after([PARTIAL]), ...DELEGATE, rights: { repeatable: true } }, 'run'],
+  ['the same once it has begun', { ...after([PARTIAL]), ...DELEGATE, hasBegun: true }, 'run'],
+  ['another delegate after partial work', { ...after([PARTIAL]), ...DELEGATE, name: 'ship' }, 'run'],
+
+  ['a write after one beyond its max', after([], [{ ...OTHER, outcome: 'refused' }]), 'refuse earlierFailure'],
   ['a write after a failed one', after([], [{ ...OTHER, outcome: 'failed' }]), 'refuse earlierFailure'],
   [
     "a write after a delegate's open work",

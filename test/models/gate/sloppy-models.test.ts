@@ -129,12 +129,12 @@ describe('after a handoff', () => {
     expect((await play(moves)).begun).toEqual(['mail']);
   });
 
-  test('the call of a delegate with open work does not stand', async () => {
+  test('the call of a delegate whose failed write was undone does not stand', async () => {
     const done: Move = { kind: 'answer', text: 'Done.' };
     const moves = {
       lead: ['clerk', 'transfer_to_desk', 'clerk'],
       desk: ['transfer_to_lead'],
-      clerk: ['mail:lost', done, 'seat:lost'],
+      clerk: ['seat:lost', done, 'mail:lost'],
     };
     expect(await play(moves)).toMatchObject({ error: INCOMPLETE, begun: ['mail', 'seat'] });
   });

@@ -227,6 +227,15 @@ describe('a second try of a write that threw', () => {
     await play({ lead: ['charge', 'charge'] });
     expect(events).toEqual(['charged', 'receipt', 'receipt']);
   });
+
+  test('asks after Regenerate if it has used `once`', async () => {
+    const thread = cadre.client.thread(randomUUID(), { agent: 'lead' });
+    model.script({ lead: ['charge'] });
+    await (await thread.send('Go.', { id: 'first' })).result();
+    model.script({ lead: ['charge'] });
+    expect(await attend(await thread.send('Go.', { replaces: 'first' }))).toEqual([REPEAT]);
+    expect(events).toEqual(['charged', 'receipt']);
+  });
 });
 
 describe('the calls of one answer', () => {

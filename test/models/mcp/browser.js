@@ -10,6 +10,7 @@ const inputSchema = { type: 'object', properties: { page: { type: 'string' } } }
 const TOOLS = [
   { name: 'open', inputSchema },
   { name: 'look', inputSchema },
+  { name: 'watch', inputSchema, annotations: { readOnlyHint: true } },
   // Its results break this schema.
   { name: 'buy', inputSchema, outputSchema: { type: 'object', required: ['receipt'] } },
 ];

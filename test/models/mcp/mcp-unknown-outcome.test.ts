@@ -33,7 +33,13 @@ beforeAll(async () => {
   await remote.start();
   // The time limit ends the attempt during the call, which then has no record, as after a kill.
   const brief = { policy: { startToClose: 4000, retry: { initialInterval: 10 } } };
+  const helper = makeShop('helper', { onFailure: 'fail' });
+  const watcher = makeShop('watcher', {}, { mcp: { browser: { url: remote.url, tools: { watch: { allowWritesAfterUntrusted: true } } } } });
   const shops = [
+    helper,
+    watcher,
+    makeShop('poller', {}, { mcp: undefined, agents: [watcher.agent], calls: { watcher: { min: 1 } } }),
+    makeShop('lead', {}, { mcp: undefined, agents: [{ agent: helper.agent, onFailure: 'return' }] }),
     makeShop('patient', {}, { handoffs: ['desk'] }),
     makeShop('desk', {}),
     makeShop('hasty', {}, { timeout: 3000 }),
@@ -106,4 +112,25 @@ test('an unanswered write passes on with a handoff', async () => {
     return name === undefined ? 'done' : { kind: 'answer', toolCalls: [{ name, input: {} }] };
   });
   expect([await shop('patient', '', 'no'), remote.calls.length]).toEqual([[[UNANSWERED, 1]], 1]);
+});
+
+/** Lets a lead call `name` with each of the `requests`. */
+function delegate(name: string, requests: string[]): void {
+  model.becomes((request) => {
+    if (!request.tools.some((tool) => tool.name === name)) return browse(request);
+    const input = requests.shift();
+    return input === undefined ? 'done' : { kind: 'answer', toolCalls: [{ name, input: { input } }] };
+  });
+}
+
+test('equal calls of a delegate whose tools all have `readOnlyHint` run without a question', async () => {
+  delegate('watcher', ['<<watch>>', '<<watch>>', '<<watch>>']);
+  expect([await shop('poller', '', 'no'), remote.calls.length]).toEqual([[], 3]);
+});
+
+test('the next call of a delegate whose write got no answer asks a person', async () => {
+  remote.troubles.push(breakStream);
+  delegate('helper', ['<<buy>>', 'Try again: <<buy>>']);
+  const question = expect.stringContaining('An earlier call of it has written, but did not finish');
+  expect([await shop('lead', '', 'no'), remote.calls.length]).toEqual([[[question, 1]], 1]);
 });

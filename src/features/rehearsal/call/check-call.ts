@@ -14,6 +14,7 @@ import type { LoopSettings, Model } from '../../../models/loop/conversation-opti
 import { dependsOnScope } from '../../../models/mcp/mcp-scope';
 import { type PreparedSettings, listChosenModels, runPrepare } from '../../../models/prepare';
 import { RECOVERY_PLACE } from '../../../models/rules/recovery-question';
+import { isSearchingModel } from '../../../models/providers/is-searching-model';
 import { modelName } from '../../../models/providers/model-object';
 import { PROVIDERS, checkModelName, requireModel } from '../../../models/providers/providers';
 import { conversationAt } from '../../../storage/transcript/entries';
@@ -49,9 +50,6 @@ const ACTING_OPTIONS = [
   'web_search_options',
   'searchParameters',
 ];
-
-/** Models that search the web without a tool in the request. */
-const SEARCHING_MODEL = /:online\b|-search-(?:preview|api)|\bperplexity\//;
 
 /** Throws Unrehearsable, ModelUnknown and InputInvalid. */
 export async function checkCall(
@@ -91,7 +89,7 @@ export async function checkCall(
           .catch(failSetup);
   const models = listChosenModels(prepared) ?? ([local.factory.option ?? []].flat() as Model[]);
   const model = chooseModel(found, models, change);
-  if (SEARCHING_MODEL.test(modelName(model))) throw new Unrehearsable('providerTool');
+  if (isSearchingModel(modelName(model))) throw new Unrehearsable('providerTool');
   return { ...found, agent, local, change, prepared, models, model };
 }
 
