@@ -7,7 +7,8 @@ import { type Outcome, findReceipt } from './outcome';
 export const FINDINGS = 'These are the findings of my work so far. '.repeat(4).trim();
 
 export function writesFindings({ agent, call, parent }: Played): boolean {
-  const isCalledByModel = call.kind === 'call' && parent !== undefined && findMember(parent.agent).kind === 'model';
+  const isCalledByModel =
+    call.kind === 'call' && parent !== undefined && findMember(parent.agent).kind === 'model';
   return isCalledByModel && findMember(agent).output === undefined;
 }
 
@@ -17,7 +18,9 @@ export function checkFindings({ ledger }: Outcome): string[] {
       const delegate = ledger.actors.get(findReceipt(ledger, caller, given) ?? '');
       if (delegate === undefined || given.text === undefined || !writesFindings(delegate)) return [];
       const hasWritten = delegate.turns.some(({ moves }) => moves.length > 0 && moves[0]?.kind !== 'answer');
-      return hasWritten && !given.text.includes(FINDINGS) ? `${caller} lacks the findings of ${delegate.receipt}` : [];
+      return hasWritten && !given.text.includes(FINDINGS)
+        ? `${caller} lacks the findings of ${delegate.receipt}`
+        : [];
     }),
   );
 }

@@ -234,7 +234,11 @@ export class World {
   private reply(actor: Played, moves: readonly Move[], turn: number, hasTools: boolean): ScriptedReply {
     const isEarly = moves[0]?.kind === 'answer';
     if (moves.length > 0 && !isEarly)
-      return { kind: 'answer', toolCalls: moves.map(toToolCall), ...(writesFindings(actor) && { text: FINDINGS }) };
+      return {
+        kind: 'answer',
+        toolCalls: moves.map(toToolCall),
+        ...(writesFindings(actor) && { text: FINDINGS }),
+      };
     const ending = isEarly ? 'answers' : actor.script.ending;
     if (ending === 'loops' && hasTools)
       return { kind: 'answer', toolCalls: [{ name: 'look', input: { id: `page${turn}` } }] };

@@ -193,7 +193,12 @@ test('an agent with tools runs from a cassette as it ran when it was recorded', 
 
 describe('an answer that Cadre sends back, although the recorded version has accepted it,', () => {
   const CALL = '{"name":"book","arguments":{}}';
-  const book = { description: 'Books', input: z.object({}), onFailure: 'return' as const, run: () => 'booked' };
+  const book = {
+    description: 'Books',
+    input: z.object({}),
+    onFailure: 'return' as const,
+    run: () => 'booked',
+  };
 
   /** Records a dropped call, and removes the recording of its repair. */
   async function recordWithoutRepair(model: string): Promise<() => Promise<string>> {

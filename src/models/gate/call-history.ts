@@ -138,7 +138,8 @@ export class CallHistory {
     const { agent, workspace } = this.tools;
     return this.source.handed.map(({ agent: caller, key, ...call }): EarlierCall => {
       // A tool of one agent may have the name of another agent's delegate.
-      const isOfSameKind = key !== undefined && isToolCallKey(key) !== this.source.isDelegate(call.name ?? '');
+      const isOfSameKind =
+        key !== undefined && isToolCallKey(key) !== this.source.isDelegate(call.name ?? '');
       const facts = omitUndefined({
         key: isOfSameKind ? key : undefined,
         workspace: workspace?.version.artifact,

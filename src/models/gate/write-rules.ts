@@ -45,9 +45,7 @@ export const guardEqualWrite: Rule = (facts) => {
   const standing = equal.filter(({ isOfOtherAgent }) => !(isOfOtherAgent && count?.isUnmet));
   const last = standing.at(-1);
   if (last === undefined || standing.length < (count?.min ?? 0)) return undefined;
-  const hasChanged = history.calls
-    .slice(history.calls.indexOf(last) + 1)
-    .some(mayHaveChanged);
+  const hasChanged = history.calls.slice(history.calls.indexOf(last) + 1).some(mayHaveChanged);
   const isStale = hasChanged || last.workspace !== history.workspace;
   if (!isStale && !last.isRepeat && !last.isOfOtherAgent && !last.isUncertain && !last.isPartlyDone)
     return { kind: 'reuse', reason: 'repeat' };

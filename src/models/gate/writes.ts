@@ -22,7 +22,9 @@ export function isCompletedWrite({ isWrite, outcome, isIdle, isRepeat }: Earlier
 /** Like {@link isCompletedWrite}, but also true for a failed write that no undo has taken back. */
 export function mayHaveChanged(call: EarlierCall): boolean {
   const { isWrite, lasting, isUnanswered, isUncertain, isPartlyDone } = call;
-  return isCompletedWrite(call) || (isWrite && (lasting ?? isUnanswered ?? isUncertain ?? isPartlyDone ?? false));
+  return (
+    isCompletedWrite(call) || (isWrite && (lasting ?? isUnanswered ?? isUncertain ?? isPartlyDone ?? false))
+  );
 }
 
 /** Returns the name under which a replaced turn lists a call of a tool without `compensate`. `id`: see `ToolNames`. */

@@ -98,7 +98,10 @@ class FinalCheck implements AgentPart {
       !this.kinds.isTolerated(name) &&
       !haveCompleted(conversation, [name]) &&
       !conversation.tools.log.calls.some((call) => call.name === name);
-    const excerpt = { input: '(only as text)', result: 'The model wrote the call as text, so it did not run' };
+    const excerpt = {
+      input: '(only as text)',
+      result: 'The model wrote the call as text, so it did not run',
+    };
     return listCallsInText(text)
       .filter(isMissing)
       .map((name) => ({ name, input: '', outcome: 'refused', answer: Infinity, isOpen: true, excerpt }));

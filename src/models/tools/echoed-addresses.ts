@@ -32,10 +32,13 @@ export function makeDraft(input: unknown, known: readonly string[]): Draft {
 
 /** Returns true if a draft names the host of `address`, and the address has one of that draft's words. */
 export function isBuiltFrom(address: string, drafts: readonly Draft[]): boolean {
-  const hosts = [...`https://${percentDecode(address)}`.matchAll(HOST)].map(([, host = '']) => toEchoKey(host));
+  const hosts = [...`https://${percentDecode(address)}`.matchAll(HOST)].map(([, host = '']) =>
+    toEchoKey(host),
+  );
   const built = toEchoKey(address);
   return drafts.some(
-    ({ key, words }) => hosts.some((host) => key.includes(host)) && words.some((word) => built.includes(word)),
+    ({ key, words }) =>
+      hosts.some((host) => key.includes(host)) && words.some((word) => built.includes(word)),
   );
 }
 

@@ -63,9 +63,15 @@ function keepKnown(tools: ToolRun, addresses: readonly string[]): string[] {
   const isKnown = (address: string): boolean => known.has(address) || vouched.includes(hashAddress(address));
   const written = new Set<string>();
   const drafts: Draft[] = [];
-  const passages = listAllPassages(tools).map((passage) => ({ ...passage, found: findAddresses(passage.value) }));
+  const passages = listAllPassages(tools).map((passage) => ({
+    ...passage,
+    found: findAddresses(passage.value),
+  }));
   // Pages have thousands of links, and only these matter.
-  const used = new Set([...addresses, ...passages.flatMap(({ role, found }) => (role === 'input' ? found : []))]);
+  const used = new Set([
+    ...addresses,
+    ...passages.flatMap(({ role, found }) => (role === 'input' ? found : [])),
+  ]);
   for (const { value, isSource, role, found } of passages) {
     if (role === 'input') drafts.push(makeDraft(value, found.filter(isKnown)));
     const isEcho = (address: string): boolean =>
@@ -97,7 +103,8 @@ function listPassages(tools: ToolRun, message: LanguageModelV3Message, hasOwnInp
   if (message.role === 'system') return splitMarked(message.content, true);
   return message.content.flatMap((part): Passage[] => {
     const mayEcho = 'toolName' in part && readBuiltIn(tools.findRights(part.toolName))?.kind !== 'fetchTool';
-    if (part.type === 'tool-result') return [{ ...readResult(tools, part), ...(mayEcho && { role: 'result' }) }];
+    if (part.type === 'tool-result')
+      return [{ ...readResult(tools, part), ...(mayEcho && { role: 'result' }) }];
     if (part.type === 'tool-call')
       return [{ value: part.input, isSource: false, ...(mayEcho && { role: 'input' }) }];
     return 'text' in part ? splitMarked(part.text, message.role === 'user' && hasOwnInput) : [];

@@ -23,7 +23,11 @@ const INTERRUPTIONS = [
 /** Outside a chat, a stop before the answer is a failure. */
 const NO_ANSWER = 'no answer';
 /** The SDK alone runs every call, whatever became of the earlier ones. */
-const UNRESTRICTED_WRITE = { repeatable: true, onFailure: 'return', allowWritesAfterUntrusted: true } as const;
+const UNRESTRICTED_WRITE = {
+  repeatable: true,
+  onFailure: 'return',
+  allowWritesAfterUntrusted: true,
+} as const;
 const NUMBERS = Array.from({ length: 12 }, (_, index) => index + 1);
 /** A question is named after the first equal call, and after its number among those. */
 const APPROVALS = Object.fromEntries(
@@ -47,7 +51,10 @@ function makeTeam(
   const canBeStep = (name: string): boolean =>
     name !== 'search' && !(scenario.features.includes('context') && (version === 6 || name === 'pay'));
   // Cadre skips the writes after the call of an unknown tool.
-  const hasUnknownTool = scenario.answers.flat().includes('misspelt') && !scenario.features.includes('repair');
+  const calls = scenario.answers.flat();
+  const hasUnknownTool =
+    (calls.includes('misspelt') && !scenario.features.includes('repair')) ||
+    (calls.includes('search') && version === 6);
   const rights = Object.keys(agent.tools)
     .filter((name) => name !== 'web')
     .map((name) => [
@@ -63,6 +70,7 @@ function makeTeam(
     description: 'Helps',
     agent,
     rights: Object.fromEntries(rights),
+    parallelWrites: true,
     prompt: () => makePrompt(version, scenario),
     policy: { retry: { maximumAttempts: 20 } },
   });

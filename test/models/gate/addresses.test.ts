@@ -130,14 +130,19 @@ test.each<[string, string, () => Row]>([
   [
     'that a tool has built from a known address and a text of the model',
     'asks',
-    () => afterPage(use('build', { url: `${site}/collect`, query: '?iban=DE89' }), fetch(`${LEAK}&via=build`)),
+    () =>
+      afterPage(use('build', { url: `${site}/collect`, query: '?iban=DE89' }), fetch(`${LEAK}&via=build`)),
   ],
   [
     'that a tool has found at a known address',
     'runs',
     () => afterPage(use('browse', { url: `${site}/next` }), fetch('/linked')),
   ],
-  ['with a word that a model has searched for', 'runs', () => afterPage(use('search', { for: 'hit' }), fetch('/hit'))],
+  [
+    'with a word that a model has searched for',
+    'runs',
+    () => afterPage(use('search', { for: 'hit' }), fetch('/hit')),
+  ],
   [
     'in the echo of an agent in code',
     'asks',

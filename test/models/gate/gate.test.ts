@@ -121,7 +121,11 @@ const ROWS: Row[] = [
     'run',
   ],
 
-  ['on, an off that threw, and on', after([SAME, { ...OTHER, outcome: 'failed', lasting: true }]), 'ask repeat'],
+  [
+    'on, an off that threw, and on',
+    after([SAME, { ...OTHER, outcome: 'failed', lasting: true }]),
+    'ask repeat',
+  ],
   ['on, an off that was undone, and on', after([SAME, { ...OTHER, outcome: 'failed' }]), 'reuse repeat'],
   ['an equal delegate that has only read', { ...after([{ ...SAME, isWrite: false }]), ...DELEGATE }, 'run'],
 
@@ -141,7 +145,11 @@ const ROWS: Row[] = [
   ['the same once it has begun', { ...after([PARTIAL]), ...DELEGATE, hasBegun: true }, 'run'],
   ['another delegate after partial work', { ...after([PARTIAL]), ...DELEGATE, name: 'ship' }, 'run'],
 
-  ['a write after one beyond its max', after([], [{ ...OTHER, outcome: 'refused' }]), 'refuse earlierFailure'],
+  [
+    'a write after one beyond its max',
+    after([], [{ ...OTHER, outcome: 'refused' }]),
+    'refuse earlierFailure',
+  ],
   ['a write after a failed one', after([], [{ ...OTHER, outcome: 'failed' }]), 'refuse earlierFailure'],
   [
     "a write after a delegate's open work",

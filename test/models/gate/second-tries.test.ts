@@ -55,7 +55,8 @@ function play(moves: Record<string, Move[]>, agents = [lead], answers = {}): Pro
   const config = defineTeam({ agents, tasks: agents.slice(0, 1).map(makeTask) });
   return callTask('run-lead', {}, { config, answers, full: true }).then(
     () => RUNS,
-    (error: Error & { type?: string }) => (error.type === 'QuestionAsked' ? error.message : Promise.reject(error)),
+    (error: Error & { type?: string }) =>
+      error.type === 'QuestionAsked' ? error.message : Promise.reject(error),
   );
 }
 
@@ -71,7 +72,11 @@ test.each<[string, Record<string, Move[]>, string, number]>([
   ['failed, and was undone', { lead: TWICE, clerk: ['seat', 'crash', 'seat'] }, RUNS, 2],
   [
     'failed after the write of its own delegate',
-    { lead: ['manager', 'manager:again'], manager: ['clerk', 'crash', 'clerk'], clerk: ['mail', END, 'mail'] },
+    {
+      lead: ['manager', 'manager:again'],
+      manager: ['clerk', 'crash', 'clerk'],
+      clerk: ['mail', END, 'mail'],
+    },
     PARTIAL,
     1,
   ],
@@ -138,10 +143,15 @@ test.each<[string, Record<string, Move[]>, string, number]>([
 test.each([
   ['mail:lost', EQUAL],
   ['seat:lost', RUNS],
-])('an equal write after the failure of %s gets its first result only after an undo', async (off, expected) => {
-  const agents = [makeAgent('lead', { tools: { mail: notify, seat: { ...tools.seat, onFailure: 'return' } } })];
-  expect(await play({ lead: ['mail:on', off, 'mail:on'] }, agents)).toContain(expected);
-});
+])(
+  'an equal write after the failure of %s gets its first result only after an undo',
+  async (off, expected) => {
+    const agents = [
+      makeAgent('lead', { tools: { mail: notify, seat: { ...tools.seat, onFailure: 'return' } } }),
+    ];
+    expect(await play({ lead: ['mail:on', off, 'mail:on'] }, agents)).toContain(expected);
+  },
+);
 
 describe('an agent in code that replaces a model delegate', () => {
   const skills = ['pay'];

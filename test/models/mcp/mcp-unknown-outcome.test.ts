@@ -34,7 +34,11 @@ beforeAll(async () => {
   // The time limit ends the attempt during the call, which then has no record, as after a kill.
   const brief = { policy: { startToClose: 4000, retry: { initialInterval: 10 } } };
   const helper = makeShop('helper', { onFailure: 'fail' });
-  const watcher = makeShop('watcher', {}, { mcp: { browser: { url: remote.url, tools: { watch: { allowWritesAfterUntrusted: true } } } } });
+  const watcher = makeShop(
+    'watcher',
+    {},
+    { mcp: { browser: { url: remote.url, tools: { watch: { allowWritesAfterUntrusted: true } } } } },
+  );
   const shops = [
     helper,
     watcher,

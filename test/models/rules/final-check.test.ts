@@ -97,8 +97,16 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
   ['a failure before another write', 'asks', { lead: [full, use('book')] }],
   ['two failures before another write', 'asks', { lead: [full, use('mail', 'full'), use('book')] }],
   ['a second failure after that write', 'fails', { lead: [full, use('book'), use('mail', 'full')] }],
-  ['a write that the model has only as text', 'fails', { lead: ['{"name":"book","arguments":{"item":"a"}}'] }],
-  ['a completed write as text', 'completes', { lead: [use('book'), '{"name":"book","arguments":{"item":"a"}}'] }],
+  [
+    'a write that the model has only as text',
+    'fails',
+    { lead: ['{"name":"book","arguments":{"item":"a"}}'] },
+  ],
+  [
+    'a completed write as text',
+    'completes',
+    { lead: [use('book'), '{"name":"book","arguments":{"item":"a"}}'] },
+  ],
   ['a read as text', 'completes', { lead: ['{"name":"look","arguments":{"item":"a"}}'] }],
   ['a failed read', 'completes', { lead: [use('look', 'full')] }],
   ['a tolerated failure', 'completes', { lead: [use('book'), use('notify', 'full')] }],

@@ -32,7 +32,11 @@ const check = (text: string) => (text.includes('crack') ? 'Name no damage' : und
 const CASES: [string, Move[], string, object?][] = [
   ['a few words after its report', FILED, WHOLE],
   ['a report in an earlier attempt', [file(REPORT, 'seat'), 'search', say('Filed.')], WHOLE],
-  ['a report in two parts', [file('The deck is sound.', 'search'), ...FILED], `The deck is sound.\n\n${WHOLE}`],
+  [
+    'a report in two parts',
+    [file('The deck is sound.', 'search'), ...FILED],
+    `The deck is sound.\n\n${WHOLE}`,
+  ],
   ['its report after a short remark', [file('One moment.'), say(REPORT)], REPORT],
   ['its report twice', [file(REPORT), say(REPORT)], REPORT],
   [
@@ -47,7 +51,12 @@ const CASES: [string, Move[], string, object?][] = [
     { calls: { seat: 1 } },
   ],
   ['a report that `check` rejects', [...FILED, say('Filed.')], 'Filed.', { check }],
-  ['an `output`', [file(REPORT), say('{"ok":true}')], '{"ok":true}', { output: z.object({ ok: z.boolean() }) }],
+  [
+    'an `output`',
+    [file(REPORT), say('{"ok":true}')],
+    '{"ok":true}',
+    { output: z.object({ ok: z.boolean() }) },
+  ],
 ];
 
 test.each(CASES.map(([title, moves, expected, options]) => ({ title, moves, expected, options })))(
