@@ -31,6 +31,8 @@ const taskNamed = (name: string, options = {}) =>
 const work = taskNamed('work');
 const hidden = taskNamed('hidden', { sharesKnowledge: false });
 
+const queued = taskNamed('queued', { queue: () => 'one at a time' });
+
 const gates = new Gates();
 let cadre: ServerCadre;
 let user: string;
@@ -40,7 +42,7 @@ let orders = 0;
 let reads: { shipping: unknown[]; checking: unknown[] };
 
 beforeAll(async () => {
-  cadre = await startServerCadre([lead, clerk, booker, aggregator], { tasks: [work, hidden] as never });
+  cadre = await startServerCadre([lead, clerk, booker, aggregator], { tasks: [work, hidden, queued] as never });
 });
 afterAll(() => (gates.openAll(), cadre.close()));
 beforeEach(() => {
@@ -350,6 +352,18 @@ test('a lead does not replace the values of a failed call, which it has not seen
   await complete(async ({ call }) => [await call(lead, script), await call(clerk, checks)]);
   expect(reads.checking).toMatchObject([both({ status: 'cancelled', values: ['shipped', 'cancelled'] })]);
   expect(await readSaved()).toMatchObject(both({ status: 'cancelled', values: ['cancelled'] }));
+});
+
+test('a task replaces the value of the task for which it has waited in a queue', async () => {
+  const first = act((context) => gates.pass(user).then(() => write(context, 'first')));
+  const holds = act(() => gates.open(`at ${user}`));
+  const second = act((context) => write(context, 'second'));
+  await start(async ({ call }) => [await call(lead, holds), await call(lead, first)], {}, 'queued');
+  await gates.pass(`at ${user}`);
+  const waiting = await start(({ call }) => call(lead, second), {}, 'queued');
+  gates.open(user);
+  await waiting.result();
+  expect(await readSaved()).toMatchObject(both({ values: ['second'] }));
 });
 
 describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a map %j', (scope) => {
