@@ -17,10 +17,10 @@ const reporter = defineAgent({
   name: 'reporter',
   description: "Lists the tenant's findings",
   input: z.null(),
-  output: z.string(),
+  output: z.array(z.string()),
   async act(_input, { knowledge }) {
     const findings = await knowledge.set('findings').values();
-    return findings.join('; ');
+    return findings as string[];
   },
 });
 

@@ -11,7 +11,7 @@ afterAll(() => cadre?.close());
 test('each tenant gets its own earlier findings, and none of another', async () => {
   const study = async (tenant: string, finding: string) =>
     (await cadre.client.start('study', { finding }, { tenant })).result();
-  expect(await study('acme', 'the roof leaks')).toBe('the roof leaks');
-  expect(await study('globex', 'the door sticks')).toBe('the door sticks');
-  expect(await study('acme', 'the cellar is damp')).toBe('the roof leaks; the cellar is damp');
+  expect(await study('acme', 'the roof leaks')).toEqual(['the roof leaks']);
+  expect(await study('globex', 'the door sticks')).toEqual(['the door sticks']);
+  expect(await study('acme', 'the cellar is damp')).toEqual(['the roof leaks', 'the cellar is damp']);
 });

@@ -42,7 +42,9 @@ let orders = 0;
 let reads: { shipping: unknown[]; checking: unknown[] };
 
 beforeAll(async () => {
-  cadre = await startServerCadre([lead, clerk, booker, aggregator], { tasks: [work, hidden, queued] as never });
+  cadre = await startServerCadre([lead, clerk, booker, aggregator], {
+    tasks: [work, hidden, queued] as never,
+  });
 });
 afterAll(() => (gates.openAll(), cadre.close()));
 beforeEach(() => {
@@ -391,10 +393,8 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
         }),
       ),
     );
-  const expectValues = async (...expected: string[]): Promise<void> => {
-    const saved = (await readSaved()) as (typeof OPEN)[];
-    expect(saved.map(({ values }) => values.toSorted())).toEqual(both(expected));
-  };
+  const readValues = async () =>
+    ((await readSaved()) as (typeof OPEN)[]).map(({ values }) => values.toSorted());
   const runBatch = async (rows: object[]): Promise<void> => {
     const batch = await cadre.client.batch({ task: 'work', rows, context: { user } as never, ...scope });
     for await (const row of batch) expect(row.kind).toBe('completed');
@@ -457,7 +457,7 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
 
   test.each(tested)('if another task saves while one %s', async (_slow, slow) => {
     await overtake(slow());
-    await expectValues('mine', 'other');
+    expect(await readValues()).toEqual(both(['mine', 'other']));
   });
 
   test('unless a step has read them, which it can do next to an earlier write of its task', async () => {
@@ -470,32 +470,32 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
       ]),
     );
     expect(reads.shipping).toMatchObject([both({ values: ['first', 'other'] })]);
-    await expectValues('shipped');
+    expect(await readValues()).toEqual(both(['shipped']));
   });
 
   test('of the rows of one batch', async () => {
     await runBatch(makeParallelRows('batch'));
-    await expectValues('a', 'b');
+    expect(await readValues()).toEqual(both(['a', 'b']));
   });
 
   test("of a task's own rows, unless it writes after their map", async () => {
     const [before, rows] = [makeParallelRows('before'), makeParallelRows('parallel')];
     await complete(async ({ call, map }) => [(await map(work, before)).completed, await call(lead, mine)]);
-    await expectValues('mine');
+    expect(await readValues()).toEqual(both(['mine']));
     const besideRows = act((context) => gates.pass(`${user} parallel a`).then(() => write(context, 'mine')));
     await complete(({ call, map }) =>
       Promise.all([map(work, rows).then(() => null), call(lead, besideRows)]),
     );
-    await expectValues('a', 'b', 'mine');
+    expect(await readValues()).toEqual(both(['a', 'b', 'mine']));
   });
 
   test('and the undo of both tasks restores the value before them', async () => {
     const slow = await start(blind);
     const other = await overtake(slow.result());
     await (await other.undo()).result();
-    await expectValues('mine');
+    expect(await readValues()).toEqual(both(['mine']));
     await (await slow.undo()).result();
-    await expectValues('old');
+    expect(await readValues()).toEqual(both(['old']));
   });
 });
 

@@ -146,12 +146,12 @@ describe('knowledge from a task', () => {
     expect(told(state, message).remembered).toBe(5002);
   });
 
-  test.each<[string, Partial<Remember>, Partial<Operation>, number]>([
+  test.each<[string, Partial<Remember>, Pick<Operation, 'maxEntries'>, number]>([
     ['all entries by default', { keepsEntries: true }, {}, 2001],
     ['the entries that its operations allow', { keepsEntries: true }, { maxEntries: 5 }, 5],
     ['2,000 entries after the message of an earlier release', {}, {}, 2000],
   ])('has %s', (_entries, fields, limit, expected) => {
-    const operations = Array.from({ length: 2001 }, (_, n) => ({ ...found(`${n}`), ...limit }) as Operation);
+    const operations = Array.from({ length: 2001 }, (_, n) => ({ ...found(`${n}`), ...limit }));
     expect(facts(told(anAgent(), remember({ operations, whole: true, ...fields })))).toHaveLength(expected);
   });
 
