@@ -81,6 +81,7 @@ function findWrite(agents: readonly AnyAgent[]): string | undefined {
     if (tool !== undefined) return `the tool "${tool.name}" of "${agent.name}" lacks \`effect: 'read'\``;
     if (isToolAgent(agent)) continue;
     if (agent.compensate !== undefined) return `the agent "${agent.name}" has a compensation`;
+    // oxlint-disable-next-line typescript/unbound-method -- Only the mark of the function is read.
     const isHarmless = agent.effect === 'read' || HARMLESS.test(readBuiltIn(agent.act)?.kind ?? '');
     if (!isModelAgent(agent) && !isHarmless) return `the agent "${agent.name}" lacks \`effect: 'read'\``;
   }
