@@ -79,7 +79,7 @@ export function findStatedEncoding(start: Buffer, label?: string): string | unde
 export function checkEncoding(type: FailureType, what: string, label: unknown): void {
   if (label === undefined) return;
   const encoding = typeof label === 'string' ? resolveLabel(label) : undefined;
-  if (encoding === undefined || !loadIconv().encodingExists(encoding))
+  if (encoding === undefined || !isSupported(encoding))
     throw fieldError(type, what, 'an encoding such as windows-1252, shift_jis or utf-16le', label);
 }
 
@@ -119,7 +119,7 @@ function decodeAs(
   start: Buffer,
   { encoding: given, isCut = false, firstLine = 1 }: DecodeOptions,
 ): Decoded | Undecodable {
-  if (encoding !== UTF_8 && !loadIconv().encodingExists(encoding))
+  if (!isSupported(encoding))
     return { kind: 'invalid', problem: `is in ${encoding}, which is not supported` };
   if (isBinary(decode(start, encoding))) return { kind: 'binary', problem: 'is not text' };
   const utf8Line = given === undefined ? -1 : findUtf8Line(bytes, encoding, isCut);
@@ -212,6 +212,10 @@ function resolveLabel(label: string | undefined): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+function isSupported(encoding: string): boolean {
+  return encoding === UTF_8 || loadIconv().encodingExists(encoding);
 }
 
 /** Most programs read only UTF-8, so they never load the library. */
