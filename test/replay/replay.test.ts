@@ -114,6 +114,8 @@ test('there is a recording for every kind of workflow', () => {
       'reassigned',
       'replaced-undone',
       'replaced-undone-early',
+      // Recorded with the workflows of 0.7.0: a write overtakes a late undo, which then fails and starts no timer.
+      'undo-overtaken',
       'refused',
       'retried',
       'retries-missed',

@@ -65,6 +65,7 @@ export const RULED_AIMS: readonly Call[] = [
 ];
 
 const broken = call('broken', { expert: play('fails', book) });
+const otherName = call('elsewhere', { south: play('answers', book) });
 const again = call('again', { expert: play('answers', book) });
 const stuck = call('stuck', {
   payer: play('answers', { ...book, verdict: 'yes' }, { ...mail, verdict: 'never' }),
@@ -126,9 +127,11 @@ export const SECOND_TRIES: Readonly<Record<number, readonly (readonly Call[])[]>
       { ...again, races: true },
     ],
   ],
-  19: [[call('queue', { expert: { ...play('fails', book), undoIsRetried: 'soon' } })], [again]],
+  19: [[call('queue', { expert: { ...play('fails', book), undoIsRetried: 'soon' } })], [otherName], [again]],
   20: [[call('redo', { manager: play('fails', booking), acting: play('answers', book) })]],
   21: [[call('unused', { manager: play('fails', book, booking), acting: play('answers') })]],
   // This step waits for its breaker, which is too slow for CI.
   22: [[call('bypass', { chief: play('answers', call('refund', { rookie: play('outage') })) })]],
+  // This undo waits a minute for its timer.
+  23: [[call('outage', { expert: { ...play('fails', book), undoIsRetried: 'onTimer' } })], [otherName]],
 };
