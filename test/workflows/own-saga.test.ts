@@ -140,7 +140,10 @@ test('a compensation without attempts left waits for a person', async () => {
 });
 
 test('a compensation without attempts left is tried again on a timer', async () => {
-  throws.set('a', Array<Error>(5).fill(new Error('The service is down')));
+  throws.set(
+    'a',
+    Array.from({ length: 5 }, () => new Error('The service is down')),
+  );
   const handle = await script([work('a')], { end: 'fail' });
   await failureOf(handle);
   expect(world).toEqual(['do a', 'undo a completed']);

@@ -44,7 +44,7 @@ test('completed steps stay completed, and all others wait, without locks, terms,
     deadline: 105_000,
     phase: { kind: 'running' },
     term: 0,
-    plan: { steps: PLAN.steps.map((step) => (step.id === 'a' ? step : { ...step, approval: {} })) },
+    plan: { steps: PLAN.steps.map((one) => (one.id === 'a' ? one : { ...one, approval: {} })) },
     standingEffects: [
       { step: 'a.b', agent: 'two' },
       { step: 'c', agent: 'two' },
