@@ -1315,6 +1315,46 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'a missing object fails the condition of a write to the ledger',
+    file: 'src/storage/s3/s3-bucket.ts',
+    text: "&& 'if-match' in condition) return undefined;",
+    replacement: "&& 'if-match' in condition) throw new Error('404');",
+    test: {
+      file: 'test/storage/s3-ledger.test.ts',
+      title: 'the next effect restores an outcome if its process has %s',
+    },
+  },
+  {
+    title: 'a ledger keeps the outcomes that it has seen, to write them back after a restore',
+    file: 'src/storage/ledger/versioned-ledger.ts',
+    text: 'this.remember(action, { record, revision: undefined });',
+    replacement: 'this.known.delete(action);',
+    test: {
+      file: 'test/storage/s3-ledger.test.ts',
+      title: 'the next effect restores an outcome if its process has %s',
+    },
+  },
+  {
+    title: 'a bucket that ignores conditional writes is refused',
+    file: 'src/storage/s3/s3-check.ts',
+    text: 'if (ignored.length === 0) return [];',
+    replacement: 'if (ignored.length >= 0) return [];',
+    test: {
+      file: 'test/storage/s3-check.test.ts',
+      title: 'a bucket that ignores the conditions that its store needs is refused',
+    },
+  },
+  {
+    title: 'a bucket that refuses a correct If-Match is refused',
+    file: 'src/storage/s3/s3-bucket.ts',
+    text: "=== version) throw this.refusedCondition('If-Match');",
+    replacement: '=== version) return ignored;',
+    test: {
+      file: 'test/storage/s3-check.test.ts',
+      title: 'a bucket that answers a correct %s with %d is refused',
+    },
+  },
+  {
     title: 'fileTools leaves a file untouched that it cannot decode',
     file: 'src/models/tools/file-tools.ts',
     text: 'if (before !== undefined) await refuseUndecodable(target, path, encoding);',
