@@ -83,8 +83,10 @@ async function cancel(
   { action }: { readonly action: string },
   { task, signal }: AgentContext,
 ): Promise<void> {
-  const isCancelled = await report<boolean>(task, { type: 'cancel', key: action }, signal);
-  if (!isCancelled) fail('The undo was rejected');
+  const reply = await report<string>(task, { type: 'cancel', key: action }, signal);
+  if (reply === 'rejected') fail('The undo was rejected');
+  if (reply === 'down')
+    throw ApplicationFailure.create({ message: 'The service is down', nextRetryDelay: 10 });
 }
 
 /** Writes to a set, and to a register that keeps concurrent values. */

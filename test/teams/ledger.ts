@@ -254,17 +254,21 @@ export class Ledger {
     this.changes.push({ type: 'booked', booking });
   }
 
-  /** Returns false if the script makes this request fail. */
-  cancel(key: string): boolean {
+  /** Returns the failure that the script gives this request, if any. */
+  cancel(key: string): 'cancelled' | 'rejected' | 'down' {
     const last = this.changes.findLast(({ booking }) => booking.key === key);
     if (last !== undefined) this.board.mark(EVENTS.undo(last.booking.by));
-    if (last?.type === 'booked' && last.booking.actor.script.undoIsRetried) {
+    const { undoIsRetried } = last?.booking.actor.script ?? {};
+    const failures = this.changes.filter(
+      ({ type, booking }) => type === 'undo failed' && booking.key === key,
+    );
+    if (last !== undefined && undoIsRetried && failures.length < (undoIsRetried === 'onTimer' ? 10 : 1)) {
       this.changes.push({ ...last, type: 'undo failed' });
-      return false;
+      return undoIsRetried === 'onTimer' ? 'down' : 'rejected';
     }
     if (last !== undefined && !this.cancelled.has(key)) this.changes.push({ ...last, type: 'undone' });
     this.cancelled.add(key);
-    return true;
+    return 'cancelled';
   }
 
   /** Records a result. `place` identifies the call, because retries and later model calls show it again. */

@@ -104,7 +104,7 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'second try that waits for a late undo': anySecondTry(
     (failed) => failed.at(-1)?.script.undoIsRetried === 'soon',
   ),
-  'booking next to a late undo': ({ ledger: { changes } }) =>
+  'booking after the release of a late undo': ({ ledger: { changes } }) =>
     changes.some(({ type }, index) => type === 'undo failed' && changes[index + 1]?.type === 'booked'),
   'undone loser of a race': ifCompleted(
     anyActor(

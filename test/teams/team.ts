@@ -25,9 +25,10 @@ export interface Script {
   readonly ending: Ending;
   /**
    * The first undo of each of the agent's bookings fails. The person retries it `soon`, or releases the writes and retries
-   * it only `afterwards`, when `run` has got the result of its call.
+   * it only `afterwards`, when `run` has got the result of its call. With `onTimer`, all ten attempts fail in an outage,
+   * and the person does nothing.
    */
-  readonly undoIsRetried?: 'soon' | 'afterwards';
+  readonly undoIsRetried?: 'soon' | 'afterwards' | 'onTimer';
 }
 
 /**

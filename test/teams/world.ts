@@ -309,6 +309,7 @@ export class World {
     if (failed === undefined) throw new Error(`The undo of ${step} is parked although it has not failed`);
     const { actor } = failed.booking;
     const [outermost = actor] = listPath(actor);
+    if (actor.script.undoIsRetried === 'onTimer') return;
     if (actor.script.undoIsRetried === 'soon') await delay(RETRY_DELAY);
     else {
       await this.client.task(task).resolve(step, 'release', 'Go on').catch(ignoreWithdrawn);
