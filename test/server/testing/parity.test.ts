@@ -285,15 +285,15 @@ const ROWS: readonly Row[] = [
         (found) => JSON.stringify(found).includes('"id":"parks"'),
       );
       const preview = await client.previewAccept(selection);
-      expect(await client.accept(selection, { token: preview.token })).toMatchObject({ items: [] });
-      expect(await task.changedCalls()).toEqual([]);
+      const { items } = await client.accept(selection, { token: preview.token });
+      const changed = await task.changedCalls();
       await client.retry(selection, { token });
       await until(async () => (await task.describe()).state.resolutions?.['broken'] === 1);
       await reach(task, 'needsAttention');
       await task.resolve('broken', 'skip');
-      return task.result();
+      return [items, changed, await task.result()];
     },
-    null,
+    [[], [], null],
   ),
   row(
     'task.cancel',
