@@ -1777,10 +1777,40 @@ const EFFECTS = [
     test: { file: 'test/models/gate/writes.test.ts', title: 'keeps its idempotency key' },
   },
   {
+    title: 'a delegate that has completed only some writes does not run again unasked',
+    file: 'src/models/gate/gate.ts',
+    text: '  guardPartialWork,',
+    replacement: '',
+    test: {
+      file: 'test/models/gate/second-tries.test.ts',
+      title: 'the next call of a delegate that %s',
+    },
+  },
+  {
+    title: 'a handoff passes on all writes, however many there are',
+    file: 'src/models/gate/handed-history.ts',
+    text: 'if (stored !== undefined) return load(artifacts, stored);',
+    replacement: '',
+    test: {
+      file: 'test/models/gate/second-tries.test.ts',
+      title: 'after a handoff, a write that %s has one effect',
+    },
+  },
+  {
+    title: 'a second try in another turn repeats no effect of `once` unasked',
+    file: 'src/features/thread/worker/replaced-writes.ts',
+    text: "['isUnanswered', 'hasUsedOnce']",
+    replacement: "['isUnanswered']",
+    test: {
+      file: 'test/models/gate/writes.test.ts',
+      title: 'asks after Regenerate if it has used `once`',
+    },
+  },
+  {
     title: 'a second try keeps its key after a handoff',
     file: 'src/models/gate/call-history.ts',
-    text: '...handed, ...this.source.handedFailures,',
-    replacement: '...handed,',
+    text: 'key: isOfSameKind ? key : undefined,',
+    replacement: 'key: isOfSameKind ? undefined : key,',
     test: {
       file: 'test/models/gate/sloppy-models.test.ts',
       title: 'a second try by %s keeps the idempotency key',
@@ -1853,10 +1883,40 @@ const EFFECTS = [
     test: { file: 'test/models/gate/addresses.test.ts', title: 'the request of an address %s %s' },
   },
   {
+    title: 'an agent in code asks before it takes over a call after untrusted text',
+    file: 'src/activities/attempt/approve-replacement.ts',
+    text: "if (answer === 'yes') return;",
+    replacement: 'if (answer) return;',
+    test: {
+      file: 'test/models/gate/second-tries.test.ts',
+      title: 'follows the answer %s',
+    },
+  },
+  {
+    title: "an address that a tool has built from a model's text is not known",
+    file: 'src/models/tools/known-addresses.ts',
+    text: "role === 'result' && isBuiltFrom(",
+    replacement: "role === 'input' && isBuiltFrom(",
+    test: {
+      file: 'test/models/gate/addresses.test.ts',
+      title: 'the request of an address %s %s',
+    },
+  },
+  {
+    title: 'a model with a built-in search writes only after a question',
+    file: 'src/models/call/call-model.ts',
+    text: 'if (mayHaveSearched ||',
+    replacement: 'if (',
+    test: {
+      file: 'test/models/injection.test.ts',
+      title: 'a write of a model that searches the web without reporting it does not run',
+    },
+  },
+  {
     title: "a tool's echo does not make an address known",
     file: 'src/models/tools/known-addresses.ts',
-    text: 'else if (!written.has(toEchoKey(address)))',
-    replacement: 'else if (written.size >= 0)',
+    text: 'used.has(address) && !isEcho(address)',
+    replacement: 'used.has(address) || isEcho(address)',
     test: { file: 'test/models/gate/addresses.test.ts', title: 'the request of an address %s %s' },
   },
   {
