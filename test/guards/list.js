@@ -13,6 +13,43 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'accept: it is refused if it would repeat a call',
+    file: 'src/activities/delegation/call-pairs.ts',
+    text: 'call && replaced.has(call.key)',
+    replacement: 'call && replaced.size < 0',
+    test: { file: 'test/run/changes.test.ts', title: 'is refused if the code makes %s' },
+  },
+  {
+    title: 'accept: it covers only the changes of its preview',
+    file: 'src/workflows/task/human-input.ts',
+    text: 'identify(one) === wait',
+    replacement: 'identify(one) !== undefined',
+    test: {
+      file: 'test/run/changes.test.ts',
+      title: 'by selection leaves a task alone whose code has changed again since the preview',
+    },
+  },
+  {
+    title: 'accept: it waits for an open approval',
+    file: 'src/core/delegation/acceptance.ts',
+    text: "kind === 'awaitingApproval'",
+    replacement: "kind === 'voting'",
+    test: {
+      file: 'test/run/changes.test.ts',
+      title: 'waits for the answer to an open approval of the old input',
+    },
+  },
+  {
+    title: 'full task: keeping its work cancels no running step',
+    file: 'src/workflows/task/human-input.ts',
+    text: 'keeps ? findRunningStep(state, step) : undefined',
+    replacement: 'keeps ? findRunningStep(state, "") : undefined',
+    test: {
+      file: 'test/run/limits.test.ts',
+      title: '`skip` waits for running steps, and keeps the work of other callers',
+    },
+  },
+  {
     title: 'a batch refuses invalid bytes',
     file: 'src/util/files/decode-text.ts',
     text: 'return isUtf8(bytes) ? bytes.toString() : undefined;',
