@@ -1146,6 +1146,38 @@ const ERASURE = [
     },
   },
   {
+    title: 'knowledge: a collection drops no entry by default',
+    file: 'src/core/crdt/replicas/replica-state.ts',
+    text: 'return keepsEntries ? undefined : maxEntries;',
+    replacement: 'return maxEntries;',
+    test: { file: 'test/core/crdt/replicas/replica-state.test.ts', title: 'has %s' },
+  },
+  {
+    title: 'knowledge: a task at its budget does not lose the entries that a full replica refuses',
+    file: 'src/core/crdt/saving/memory.ts',
+    text: ' || mayContinue === true',
+    replacement: '',
+    test: {
+      file: 'test/server/crdt/saves.test.ts',
+      title:
+        'the task fails and is undone, one past its pivot or at its budget waits, and only the large row of a batch fails',
+    },
+  },
+  {
+    title: 'knowledge: a save keeps the values of concurrent tasks',
+    file: 'src/core/crdt/replaceable.ts',
+    text: 'saved[2] > until',
+    replacement: 'false',
+    test: { file: 'test/server/crdt/causes.test.ts', title: 'if another task saves while one %s' },
+  },
+  {
+    title: 'knowledge: a second try does not see undone work',
+    file: 'src/activities/crdt/seen-changes.ts',
+    text: '.filter(({ at }) => !undone.has(at))',
+    replacement: '',
+    test: { file: 'test/server/crdt/causes.test.ts', title: 'a second try %s' },
+  },
+  {
     title: 'a fork brings back no value of a deleted user',
     file: 'src/activities/crdt/task-knowledge.ts',
     text: '({ ...step, lastWrite })',
