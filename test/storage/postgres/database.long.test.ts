@@ -56,6 +56,13 @@ test.each(['directly', 'behind PgBouncer'])(
   },
 );
 
+test('a query that times out behind PgBouncer ends on the server too', async () => {
+  const { database } = open(`${await server.startPgBouncer(address)}?query_timeout=1000`);
+  await expect(database.query('ArtifactsUnavailable', 'SELECT pg_sleep(600)')).rejects.toThrow('timeout');
+  const sql = "SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+  await until(async () => (await runSql(address, sql)).length === 0);
+});
+
 test('a role without the right gets SQL that works, and its tasks wait for a person', async () => {
   await runSql(address, `CREATE ROLE "web-app" LOGIN PASSWORD 'hunter/2'`);
   const store = open(changed({ username: 'web-app', password: 'hunter/2' }));
