@@ -118,13 +118,13 @@ function fetchWith(
 ): typeof fetch {
   return async (url, init) => {
     const headers = new Headers(init?.headers);
+    const target = new URL(url instanceof Request ? url.url : url);
     // A request to the MCP server has the server's `timeout`, which may be longer than Node's. Logins have only Node's.
-    const limits = String(url) === new URL(server.url).href ? withoutTimeouts() : {};
+    const limits = target.href === new URL(server.url).href ? withoutTimeouts() : {};
     const send = async (): Promise<Response> => bounded(await fetch(url, { ...init, headers, ...limits }));
     oauth?.readHeaders(headers);
     if (oauth !== undefined) {
       // The authorization server does not get the headers of the MCP server.
-      const target = new URL(url instanceof Request ? url.url : url);
       if (init?.body instanceof URLSearchParams) return oauth.requestToken(target.href, init.body, send);
       if (target.origin !== new URL(server.url).origin) return send();
     }

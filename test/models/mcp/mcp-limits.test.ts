@@ -63,7 +63,7 @@ async function callAll(tools: McpAddress['tools']): Promise<string> {
       ? { kind: 'answer', toolCalls: request.tools.map(({ name }) => ({ name, input: {} })) }
       : request.messages.map(({ text }) => text).join('\n'),
   );
-  return String(output);
+  return output;
 }
 
 test.each([
