@@ -246,8 +246,9 @@ describe('the work of a replaced agent', () => {
     jest.spyOn(service.bookings, 'delete').mockImplementationOnce(fail);
     const task = await cadre.client.start('planned', {});
     const workflow = cadre.client.temporal.workflow.getHandle(task.id);
-    await until(async () => (await task.describe()).state.steps['north']?.kind === 'completed');
     await until(async () => (await workflow.describe()).memo?.['needsAttention'] === 'north');
+    await task.resolve('north', 'release', 'Another carrier');
+    await until(async () => (await task.describe()).state.steps['north']?.kind === 'completed');
     expect(standing()).toEqual(['north', 'south']);
     await task.resolve('north', 'retry');
     await finish(task);
