@@ -181,7 +181,8 @@ describe('with default settings', () => {
     const failed = await start(({ call }) => call(keyed, {}));
     await end(failed);
     world.isBroken = false;
-    expect(await end(client().task((await client().fork(failed.id)).id))).toBe('fixed');
+    const fork = await client().fork(failed.id, { repeatEffects: true });
+    expect(await end(client().task(fork.id))).toBe('fixed');
   });
 
   test('agents and models call tasks', async () => {
