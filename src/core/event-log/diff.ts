@@ -199,7 +199,7 @@ function opening(event: LoggedTaskEvent): TaskEvent[] {
     type: 'taskStarted',
     root,
     goal,
-    ...omitUndefined({ docs, options }),
+    ...omitUndefined({ docs, encoding: event.snapshot.encoding, options }),
   };
   if (plan === undefined) return [started];
   const done = Object.entries(steps).flatMap(([step, now]): TaskEvent[] =>
@@ -369,7 +369,7 @@ type CountedFields = {
 
 /** Fields to compare, by event type. Undefined for events that only concern time, place or attempts. */
 const COUNTED = {
-  taskStarted: ['goal', 'docs', 'options'],
+  taskStarted: ['goal', 'docs', 'encoding', 'options'],
   taskResumed: undefined,
   planRequested: undefined,
   planned: ['by', 'plan', 'decisions'],

@@ -50,6 +50,7 @@ export type TaskEvent =
       readonly goal: string;
       readonly generatedGoal?: true;
       readonly docs?: string;
+      readonly encoding?: string;
       readonly options?: SagaOptions;
       readonly deadline?: number;
       readonly budget?: TaskBudget;

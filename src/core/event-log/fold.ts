@@ -73,6 +73,7 @@ const CHANGES: Changes<TaskEventType> = {
       goal,
       generatedGoal,
       docs,
+      encoding,
       options,
       deadline,
       budget,
@@ -88,7 +89,7 @@ const CHANGES: Changes<TaskEventType> = {
     root,
     goal,
     ...omitUndefined({ generatedGoal, docs, options, deadline, budget, context, tenant, mapped, untrusted }),
-    ...omitUndefined({ gatedAgents, keepsTeamKnowledge }),
+    ...omitUndefined({ encoding, gatedAgents, keepsTeamKnowledge }),
   }),
   taskResumed: (_before, { origin, snapshot }) => {
     if (origin.kind === 'terminated') return afterTerminate(snapshot);

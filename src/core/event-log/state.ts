@@ -134,6 +134,8 @@ export interface TaskState extends TaskScope, SaveState {
   /** Present if `makeGoal` made the goal from the task's input. Such a goal never enters a prompt. */
   readonly generatedGoal?: true;
   readonly docs?: string;
+  /** Encoding of the documents that are not UTF-8. */
+  readonly encoding?: string;
   readonly options?: SagaOptions;
   /** End of the time limit, in ms since 1970. The task is then undone. Absent if there is no limit. */
   readonly deadline?: number;

@@ -245,12 +245,12 @@ export class TaskRun {
   }
 
   private async makePlan({ plan, task, input }: GivenPlan): Promise<void> {
-    const { goal, docs, generatedGoal } = this.state;
+    const { goal, docs, encoding, generatedGoal } = this.state;
     // Only a turn has both a given plan and a generated goal. The id cannot decide, because a replay may change it.
     const turn = plan?.result === undefined ? undefined : generatedGoal;
     const request: PlanRequest = {
       goal,
-      ...omitUndefined({ docs, plan, task, input, turn }),
+      ...omitUndefined({ docs, encoding, plan, task, input, turn }),
     };
     await onLeader<PlanRequest, PlanOutcome>(this.task, {
       work: 'plan',
