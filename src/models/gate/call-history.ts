@@ -108,11 +108,15 @@ export class CallHistory {
   }
 
   /** Adds what the agent's settings say about a call's tool. */
-  complete({ name, ...call }: Omit<EndedCall, 'answer'>): EarlierCall {
-    const traits = name === undefined ? undefined : this.source.describe(name);
-    // An undeclared tool may be a misspelled write.
-    if (traits === undefined) return { ...call, isWrite: true };
-    return { ...call, name: name as string, ...traits, ...(call.hasOnlyRead && { isWrite: false }) };
+  complete(call: Omit<EndedCall, 'answer'>): EarlierCall {
+    const traits = call.name === undefined ? undefined : this.source.describe(call.name);
+    if (traits === undefined) {
+      // An undeclared tool may be a misspelled write.
+      const { name: _name, ...unnamed } = call;
+      return { ...unnamed, isWrite: true };
+    }
+    // A spread would give each entry its own shape in V8, which slows every scan of the history.
+    return Object.assign({}, call, traits, { isWrite: traits.isWrite && !call.hasOnlyRead });
   }
 
   keepResult(name: string, input: unknown, { output, modelOutput }: RecordedOutput): void {
