@@ -5,7 +5,6 @@ const { join, resolve } = require('node:path');
 const { setTimeout: delay } = require('node:timers/promises');
 const { ScriptedModel } = require('../dist/testing');
 const { parseBilledActions } = require('./billed-actions');
-const { updatePage } = require('./board/page');
 const { tablesOf } = require('./board/tables');
 const { printTable } = require('./measure');
 const { Workers } = require('./peers/children');
@@ -155,4 +154,4 @@ async function readActions(metricsPort) {
   return counts;
 }
 
-module.exports = { run, publish: updatePage };
+module.exports = { run };

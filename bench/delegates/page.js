@@ -12,7 +12,8 @@ const README = join(__dirname, '..', '..', 'README.md');
 const SPEED_TABLE = /^(## Speed\n(?:[^#|\n].*\n|\n)*)(?:\|.*\n)+/m;
 
 function fillPage(page, saved) {
-  return fillMarkers(page, 'delegates', saved, tablesOf(saved.results));
+  const { main, long } = tablesOf(saved.results);
+  return fillMarkers(page, 'delegates', saved, { main, long });
 }
 
 function fillReadme(readme, { results }) {

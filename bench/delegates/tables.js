@@ -99,7 +99,7 @@ function makeGoals({ cadre, plugin, 'ai-sdk': alone }, { atOnce }) {
 
 const indexByName = (systems) => Object.fromEntries(systems.map((system) => [system.name, system]));
 
-/** Returns the tables by the names of their markers in docs/performance.md. */
+/** Returns the tables by name. `main` and `long` have markers in docs/performance.md. */
 function tablesOf({ sizes, systems }) {
   const byName = indexByName(systems);
   const has = (...names) => names.every((name) => name in byName);
