@@ -1,4 +1,4 @@
-// Only a few files may use the private API of Temporal's SDK. docs/design.md lists them.
+// Only a few files may use the private API of Temporal's SDK. src/util/sdk-internals/README.md lists them.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -41,14 +41,14 @@ test.each([
   expect(usesPrivateApi(code)).toBe(true);
 });
 
-test('docs/design.md lists each of these files, and its functions', () => {
-  const design = read('docs/design.md');
+test('the README of sdk-internals lists each of these files, and its functions', () => {
+  const page = read('src/util/sdk-internals/README.md');
   const names = doors.flatMap((file) => [
     file.replace(/.*\//, ''),
     ...[...read(`src/${file}`).matchAll(/^export (?:async )?function (\w+)/gm)].map(([, name]) => name),
   ]);
   expect(names).toContain('workerHasActivity');
-  expect(names.filter((name) => !design.includes(`${name}\``))).toEqual([]);
+  expect(names.filter((name) => !page.includes(`${name}\``))).toEqual([]);
 });
 
 test('a worker checks each member of the activator that workflows read', () => {
