@@ -42,7 +42,7 @@ export interface CommandAgentDefinition<Input, Output>
   readonly args?: readonly string[] | ((input: Input, context: CommandContext) => readonly string[]);
   /** Returns the text that the program reads from stdin. Default: the input as JSON. */
   readonly stdin?: (input: Input, context: CommandContext) => string;
-  /** Folder that must contain `cwd`. The program can still access other files: see docs/guides/tools.md. */
+  /** Folder that must contain `cwd`. It is not a sandbox: the program has all rights of the worker's user. */
   readonly root: string;
   /**
    * Working directory of the program, relative to `root`. Symbolic links must not lead out of `root`.
@@ -53,6 +53,9 @@ export interface CommandAgentDefinition<Input, Output>
    * Environment variables of the program, in addition to PATH, HOME, LANG, TZ and TMPDIR. A text is the
    * value; `true` passes on the worker's own value. Values of 8 or more characters appear as `[NAME]` in logs
    * and failures.
+   *
+   * Cadre also sets CADRE_IDEMPOTENCY_KEY, CADRE_TASK, CADRE_STEP, CADRE_ATTEMPT, CADRE_TERM and
+   * CADRE_INPUT_FROM. The program gets no other variables of the worker.
    */
   readonly env?: ProgramVariables;
   /**
