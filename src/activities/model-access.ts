@@ -32,6 +32,9 @@ export interface ModelAccess<ToolContext> {
    * Returns a language model of the AI SDK whose calls are recorded, count towards cost and budgets, and go
    * through the model's circuit breaker. A call that fails ends the attempt, even if its error is caught.
    * Default: CADRE_MODEL. Throws ModelUnknown.
+   *
+   * Your framework must continue a turn that Anthropic pauses. It gets OpenAI's commentary and final answer as two texts,
+   * each with its `phase`. An answer lacks `response.headers` if it comes from a record, or is streamed inside a tool.
    */
   readonly model: (model?: LanguageModelOption) => LanguageModelV3;
   /** Returns an embedding model for `embed` and `embedMany` of the AI SDK. Its calls work like those of `model`. */

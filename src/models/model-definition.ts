@@ -94,12 +94,16 @@ interface Common<Input, Output, Handoff, Prompted, Chosen, Added>
    * Maximum number of model calls per step, including repairs. The last of several calls has no tools, so that the model
    * answers. Default 20; 1 to 10,000. A higher step count in the `stopWhen` of a `ToolLoopAgent` replaces the default.
    * `stopWhen` always applies, so it can end the loop earlier. A value above 25 also raises the limit of handoffs, up to 100.
+   * Each continuation of a turn that Anthropic has paused counts as a call.
    */
   readonly maxSteps?: number;
   /**
    * Streams the text to users who follow the task. Set it to false if they must not see the text
    * before the step is complete. Default: true for `provider/model`. False for a model object, since its
    * middleware may only handle whole answers, and in a batch row, which no client can follow.
+   *
+   * Set it to true for a model from `wrapLanguageModel` if its provider sends tool calls without `arguments`. The AI SDK
+   * rejects such a whole answer before the middleware can check it.
    */
   readonly stream?: boolean;
 }
@@ -137,6 +141,9 @@ export interface ModelAgentDefinition<
    * Maximum number of tokens per answer, including reasoning. Each call reserves this number from the budget.
    * 1 to 1,000,000. Default: 32,000 for models that reason and 4,096 for others, doubled if an answer was cut
    * off.
+   *
+   * A model from `wrapLanguageModel` keeps its provider's limit, or that of its middleware, which counts as this option.
+   * Under a budget, the reserved limit overrides `defaultSettingsMiddleware`. Set this option to cover both cases.
    */
   readonly maxOutputTokens?: number;
   /** The effort that the model spends on reasoning before it answers. Default: set by the provider. */

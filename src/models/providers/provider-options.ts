@@ -2,7 +2,20 @@ import type { SharedV3ProviderOptions } from '@ai-sdk/provider';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord, shownJson } from '../../core/values/json';
 
-/** Options that the AI SDK passes to providers, by provider: `{ openai: { serviceTier: 'flex' } }`. */
+/**
+ * Options that the AI SDK passes to providers, by provider: `{ openai: { serviceTier: 'flex' } }`.
+ *
+ * OpenAI's Responses API gets `store: false`, so that a conversation does not depend on answers that expire.
+ * - To store answers, set `openai.store` to true here. A default in the middleware of a model has no effect.
+ * - OpenAI's default applies with `previousResponseId` or `conversation`, and if a model object uses OpenAI's MCP, code
+ *   interpreter, file search or image tool.
+ * - If a stored answer has expired, Cadre sends the messages in full. The model then lacks the earlier reasoning, and
+ *   the results of OpenAI's own tools.
+ *
+ * Claude refuses its earlier reasoning if the instructions, tools or messages before it have changed. Cadre then sends
+ * the request without that reasoning. To fail instead, set `anthropic.thinking.blockBinding.prefixMismatchBehavior`
+ * to `'error'`.
+ */
 export type ProviderOptions = SharedV3ProviderOptions;
 
 /** Throws ConfigInvalid unless `options` is undefined or has one object per provider. */

@@ -1,11 +1,18 @@
 import type { LanguageModelV3CallOptions, SharedV3ProviderOptions } from '@ai-sdk/provider';
 import { mergeProviderOptions } from './provider-options';
 
-/**
- * Amount of reasoning before a model answers. If a model does not support a value, it gets the nearest
- * one.
- */
 export const REASONING_EFFORTS = ['none', 'minimal', 'low', 'medium', 'high', 'xhigh', 'max'] as const;
+
+/**
+ * Amount of reasoning before a model answers. A model gets the nearest value that Cadre's table of models lists for it,
+ * also for an effort in `providerOptions`. If two are equally near, it gets the one nearer to `medium`.
+ *
+ * - A model that always thinks gets its lowest effort instead of `none`. A model that takes no effort gets none.
+ * - Gemini gets at most `high`.
+ * - If the table lists no efforts for a model, the value is not corrected. Bedrock, Vertex and Azure's Chat Completions
+ *   then get no `reasoningEffort`, so set the effort in `providerOptions`.
+ * - From GPT-5.4 on, Chat Completions refuses an effort together with tools, so Azure gets none. Use its Responses API.
+ */
 export type ReasoningEffort = (typeof REASONING_EFFORTS)[number];
 
 /**
