@@ -38,6 +38,8 @@ interface Common<Input, Output, Handoff, Prompted, Chosen, Added>
   /**
    * Gives the model the tool `postNote`, and shows it the new and the withdrawn notes of the task's other steps between
    * its calls. Notes are untrusted, so its write tools ask a person after the first one. Default false.
+   *
+   * It throws ConfigInvalid together with `policy.local`, or with another tool or a delegate named `postNote`.
    */
   readonly board?: boolean;
   /** Any Standard Schema. Default: accepts any input from the plan. */

@@ -18,22 +18,35 @@ import { checkModelName } from './providers/providers';
 
 /** The settings of one request. A field that is absent or undefined keeps the agent's setting. */
 export interface PreparedSettings<Chosen = Model> {
-  /** `provider/model`, a model object of the AI SDK, or a list with fallbacks. It replaces the agent's whole list. */
+  /**
+   * `provider/model`, a model object of the AI SDK, or a list with fallbacks. It replaces the agent's whole list, so the
+   * agent needs no `model`. If neither gives one and CADRE_MODEL is not set, the step fails with ModelUnknown.
+   * `cadre doctor` cannot check this model, and the `--model` of a rehearsal replaces it.
+   */
   readonly model?: Chosen | readonly Chosen[] | undefined;
   /** Options for the provider. They are merged into those of the agent. */
   readonly providerOptions?: ProviderOptions | undefined;
   /** Maximum number of model calls, 1 to 10,000. */
   readonly maxSteps?: number | undefined;
   /**
-   * The names of the only tools that the model sees and that can run. This also applies to delegates, handoffs, and
-   * the tools of MCP servers, the memory and the workspace. Earlier calls of other tools can still be undone.
+   * The names of the only tools that the model sees and that can run. This also applies to delegates, handoffs,
+   * background jobs, and the tools of MCP servers, the memory, the workspace and the board. `[]` allows none.
+   *
+   * Any other tool does not run, even if a person has approved its call. Its earlier calls can still be undone. The list
+   * replaces the `activeTools` of a `ToolLoopAgent`, whose hooks can only narrow it.
    */
   readonly activeTools?: readonly string[] | undefined;
-  /** The `options` for the `prepareCall` of a `ToolLoopAgent`. Its `callOptionsSchema` checks them. */
+  /**
+   * The `options` for the `prepareCall` of a `ToolLoopAgent`. Its `callOptionsSchema` checks them. Without `prepareCall`,
+   * they fail the step with ConfigInvalid.
+   */
   readonly options?: unknown;
   /**
    * The key of the circuit breaker, such as a customer's id. It appears in logs and histories, so it must not be a
    * secret. Default: `policy.breaker.key`, or the name of the chosen model.
+   *
+   * The breaker has the settings of `policy.breaker`, and each fallback model gets the key `KEY MODEL`. Include the
+   * model's name if an outage of one model must not pause a customer's other models.
    */
   readonly breaker?: string | undefined;
 }
