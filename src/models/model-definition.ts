@@ -130,7 +130,10 @@ export interface ModelAgentDefinition<
   readonly model?: Chosen | readonly Chosen[];
   /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */
   readonly instructions: string | PromptFunction<NoInfer<Input>, string, Added>;
-  /** Tools that the model can call, by name. Default: none. */
+  /**
+   * Tools that the model can call, by name. `toolSearch()` and `deferLoading` need a `ToolLoopAgent` of AI SDK 7: here,
+   * the first is refused, and the second causes a warning. Default: none.
+   */
   readonly tools?: ModelTools<Tools, Added>;
   /**
    * MCP servers whose tools the model can call, by name. The model sees a tool as `SERVER_TOOL`. Default:
@@ -154,7 +157,27 @@ export interface ModelAgentDefinition<
   readonly providerOptions?: ProviderOptions;
 }
 
-/** Options of {@link modelAgent} for an existing agent of the AI SDK. */
+/**
+ * Options of {@link modelAgent} for an existing agent of the AI SDK.
+ *
+ * These settings of the agent have no effect, and cause a process warning:
+ * - `maxRetries`: `policy.retry` applies.
+ * - `onAbort`, `timeout.chunkMs`, `timeout.firstChunkMs` and a tool's `onInputDelta`: Cadre calls `generate`, even when
+ *   it streams the answer.
+ * - `include`: Cadre does not keep the bodies of requests and responses.
+ * - `callOptionsSchema` without `prepare`, which supplies the `options` of `prepareCall`.
+ * - `experimental_toolApprovalSecret`: Cadre keeps approvals on the server.
+ *
+ * An unknown setting also causes a warning, and is passed to the SDK. These settings fail with ConfigInvalid:
+ * - Code mode in `experimental_toolCallers`. Let the model call the tools. A provider's tool may be a caller.
+ * - `approval` or `compensate` on a tool. Move it to `rights`.
+ * - An approval for a tool that the provider runs. Use the provider's own option. A function as `toolApproval` sees such
+ *   a call only after it has run, so Cadre warns, and fails the agent if the function denies it.
+ * - `toolApproval` that denies a delegate, or asks about one without `approval`. Set `approval` on the delegate.
+ * - `toolApproval` in version 6. Use `needsApproval`.
+ *
+ * The last two fail at the call, before it runs.
+ */
 export interface WrappedAgentDefinition<
   Input,
   Output,
@@ -167,7 +190,14 @@ export interface WrappedAgentDefinition<
    * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
    * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a
    * string, the format is `provider/model`. Its tools get the {@link ToolContext} from
-   * `toolContext(options)`.
+   * `toolContext(options)`. With `allowSystemInMessages`, `prompt` may return system messages.
+   *
+   * Cadre never changes the instance, and never calls its `stream`. The overrides of a subclass run in each attempt:
+   * - `generate` must call `super.generate` once, and return that result. It may change the prompt. Its calls of other
+   *   agents or models are not recorded or guarded.
+   * - The private method `prepareCall` runs like that setting. A class that overrides both methods is refused.
+   * - A class with `#private` fields or bound functions is constructed again from its settings. Its constructor must
+   *   take only the settings, without even an optional second argument, and pass all of them to `super`.
    */
   readonly agent: {
     readonly version: 'agent-v1';
@@ -176,7 +206,10 @@ export interface WrappedAgentDefinition<
   };
   /** Returns a system prompt that replaces the agent's own. Default: the agent keeps its instructions. */
   readonly instructions?: PromptFunction<NoInfer<Input>, string, Added>;
-  /** Rights of the agent's tools, by name. Required for each tool. Default: the agent has no tools. */
+  /**
+   * Rights of the agent's tools, by name. Required for each tool. A tool that `prepareCall` adds without an entry counts
+   * as a write with untrusted results. Default: the agent has no tools.
+   */
   readonly rights?: Readonly<Record<string, ToolRights & ToolCompensation>>;
 }
 
