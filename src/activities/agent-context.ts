@@ -16,11 +16,15 @@ import type { Board } from './board/board';
 
 /** Context of one attempt: the second argument of an agent's `act` and `compensate`. */
 export interface AgentContext extends ScopeFields {
-  /** Goal of the task. */
+  /**
+   * Goal of the task: a line of text that describes it. Models see a goal that you write in `client.start` or in a fork.
+   * For workflow code, it is the input field `goal`, or otherwise `name`.
+   */
   readonly goal: string;
   /**
-   * Present if the task was started by its name. `goal` is then a title that quotes the task's input. Model
-   * agents leave it out of their prompts. Do the same in prompts that you write.
+   * Present if the task was started by its name. `goal` is then a title that quotes the task's input, such as
+   * `article: topic tides`. Model agents leave it out of their prompts. Do the same in prompts that you write. An
+   * assigner, an arbiter and a step without an input get the task's name instead.
    */
   readonly generatedGoal?: true;
   /** Instruction for this step, from the plan. */

@@ -116,9 +116,9 @@ export interface Undo<Input, Output> {
   readonly input: Input;
   /** Outcome of `act`. `unknown`: it failed, timed out or was interrupted, and may have had its effect. */
   readonly outcome: StepOutcome;
-  /** Output of `act`. Present if the outcome is `completed`. */
+  /** Output of `act`. Present if the outcome is `completed`, and null if a person has skipped the step. */
   readonly output?: Output;
-  /** Reason why the action is undone. */
+  /** Reason why the action is undone. Its type is `UndoRequested` after `cadre undo`. */
   readonly reason: FailureInfo;
   /**
    * Idempotency key of `act`. If the outcome is unknown, use it to ask the external service whether the

@@ -57,8 +57,8 @@ export interface RecordedCalls {
   /**
    * Makes a call and records its result. If an earlier attempt has recorded the same call, returns that
    * result instead. Make calls of models in the same order in each attempt, because they are identified by
-   * their number and request. Calls of tools are identified by their request and their position among
-   * identical calls.
+   * their number and request. They may run in parallel. Calls of tools are identified by their name, their
+   * request and their position among identical calls.
    *
    * Throws the errors of `run`, BudgetReached before anything is sent, and ArtifactsUnavailable if the store
    * cannot be reached.
