@@ -19,10 +19,11 @@ import { markBuiltIn } from '../../../activities/definition/built-in-mark';
 export interface BubblewrapOptions {
   /**
    * Absolute paths of installations outside the system's folders, such as that of Node from nvm. Commands can read all their files, and
-   * find the programs in their folder `bin`. Default: none.
+   * find the programs in their folder `bin`. Paths in or above /tmp, /workspace and /dev/shm are refused, because commands
+   * write there. Debian's Java and Maven need no entry, but do not get /etc/maven/settings.xml. Default: none.
    */
   readonly programs?: readonly string[];
-  /** Memory that each process can allocate, in MiB. Default 2,048. */
+  /** Memory that each process can allocate, in MiB. Node 24 needs more than the 512 that it reserves. Default 2,048. */
   readonly memoryMiB?: number;
   /** Number of processes and threads. Linux does not apply it if the worker runs as root. Default 512. */
   readonly processes?: number;

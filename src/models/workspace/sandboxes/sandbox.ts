@@ -10,6 +10,11 @@ export type Sandbox = (options: { readonly signal: AbortSignal }) => Promise<San
 /**
  * A disposable machine with one folder. Cadre calls one method at a time, except that `close` may come at any time. If
  * a method throws, the attempt ends, and the next one opens a new session. Paths are relative to the folder.
+ *
+ * Check these settings of a hosted service:
+ * - Let a session expire, but last longer than an attempt. Vercel's default of 5 minutes is too short.
+ * - Turn off snapshots, because `cadre delete` cannot erase them. Vercel saves and bills one, unless you set
+ *   `persistent: false`.
  */
 export interface SandboxSession {
   /** Applies the changes in order. A change replaces whatever is at its path, and must not follow links. */
