@@ -34,6 +34,8 @@ export interface PreparedSettings<Chosen = Model> {
    *
    * Any other tool does not run, even if a person has approved its call. Its earlier calls can still be undone. The list
    * replaces the `activeTools` of a `ToolLoopAgent`, whose hooks can only narrow it.
+   *
+   * An MCP server without an active tool is not contacted. If `calls` requires one of its tools, the step fails.
    */
   readonly activeTools?: readonly string[] | undefined;
   /**
