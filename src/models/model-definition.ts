@@ -137,7 +137,7 @@ export interface ModelAgentDefinition<
   readonly tools?: ModelTools<Tools, Added>;
   /**
    * MCP servers whose tools the model can call, by name. The model sees a tool as `SERVER_TOOL`, with `_` for a dot.
-   * That name ends with a hash if it would exceed 64 characters, or equal another one of the server. Default: none.
+   * The name ends with a hash if it would exceed 64 characters, or equal another one of the server. Default: none.
    */
   readonly mcp?: McpServers;
   /** 0 to 2. Default: set by the provider. */
