@@ -9,7 +9,10 @@ import { toApplicationFailure } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { shownJson } from '../../core/values/json';
 
-/** Daily budget (UTC) of each tenant, or a synchronous function that returns it. Undefined: no limit. */
+/**
+ * Daily budget (UTC) of each tenant, or a synchronous function that returns it. Undefined: no limit.
+ * It does not apply to compensations, or to tasks without a tenant.
+ */
 export type TenantBudget = DailyBudget | ((tenant: string) => DailyBudget | undefined);
 
 /** Returns the account of a tenant with its limits, or undefined if it has none. Throws ConfigInvalid. */

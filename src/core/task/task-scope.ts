@@ -13,7 +13,10 @@ export interface TaskContext {}
 export interface TaskScope {
   /** JSON object of up to 2 KiB for all agents, tools and child tasks. Cadre never adds it to a prompt. */
   readonly context?: TaskContext;
-  /** The customer that the task runs for. Selects the knowledge and `tenantBudget`, sets the fairness key and groups costs. */
+  /**
+   * The customer that the task runs for. Selects the knowledge and `tenantBudget`, sets the fairness key and groups costs.
+   * The name has 1 to 64 letters, digits, `.`, `:`, `@`, `_` or `-`, and starts with a letter or digit.
+   */
   readonly tenant?: string;
 }
 
