@@ -22,11 +22,14 @@ export interface BreakerPolicy {
   failureRate?: number;
   /** Share of slow calls in the window at which the breaker opens. Default 1; 0.001 to 1. */
   slowCallRate?: number;
-  /** Duration above which a call is slow. Default 1 minute; 1 ms to 1 day. */
+  /**
+   * Duration above which a call is slow. Default 1 minute; 1 ms to 1 day. A call in which a model has streamed
+   * content can be slow only if you set this or `slowCallRate`.
+   */
   slowCallDuration?: Duration;
   /**
    * Calls that the breaker looks at: the last 1 to 1,000 calls, or those of the last 1 to 86,400 seconds.
-   * Default 60 seconds.
+   * Default 60 seconds. A window of seconds drops its oldest tenth at once, so 60 covers the last 54 to 60 seconds.
    */
   window?: { calls: number } | { seconds: number };
   /**
@@ -46,10 +49,14 @@ export interface BreakerPolicy {
    * breaker closes. Default 1; 1 to 100.
    */
   probes?: number;
-  /** Maximum duration of a probe. After that, another call can probe. Default 2 minutes; 10 ms to 1 day. */
+  /**
+   * Maximum duration of a probe. A longer one is aborted, its outcome is ignored, and another call can probe.
+   * Default 2 minutes; 10 ms to 1 day. Unless you set this, a probe succeeds and continues if a model has streamed content
+   * in the second half of this time.
+   */
   maxProbeTime?: Duration;
   /**
-   * Classifies an error, in place of the default table in docs/reference/limits.md:
+   * Classifies an error, in place of the default table in docs/reference/concurrency.md:
    * - `failure` counts as a failure.
    * - `ignored` does not count.
    * - `final` does not count, and the call is not retried.
