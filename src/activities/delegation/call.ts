@@ -90,6 +90,8 @@ export interface StopOptions {
   /**
    * Stops and undoes the call if the signal aborts before `run` has the result. The call then rejects with StepFailed,
    * which `run` need not catch. Use the signal of an `AbortController` that `run` has created. Default: none.
+   *
+   * For a time limit, abort it after `sleep`. `AbortSignal.timeout` is refused, and so is a signal for a pivot.
    */
   readonly signal?: AbortSignal;
 }

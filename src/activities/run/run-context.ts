@@ -17,7 +17,7 @@ export interface RunContext extends ScopeFields {
    * StepFailed if the batch stops before its end.
    */
   readonly map: MapTask;
-  /** Waits for milliseconds or a duration such as `'2 days'`. No worker is busy meanwhile. */
+  /** Waits for milliseconds or a duration such as `'2 days'`, up to 10 years. No worker is busy meanwhile. */
   readonly sleep: (duration: Duration) => Promise<void>;
   /** Asks a person. `name` becomes the id of the step; default `ask`. Rejects with QuestionExpired. */
   readonly ask: (
@@ -39,6 +39,6 @@ export interface RunContext extends ScopeFields {
 export interface ReceiveOptions<Data = unknown> {
   /** Schema of the data. A message that does not match is logged and skipped. Default: any data. */
   readonly schema?: StandardSchemaV1<unknown, Data>;
-  /** Time limit. Default: none. */
+  /** Time limit of up to 10 years. Default: none. */
   readonly within?: Duration;
 }
