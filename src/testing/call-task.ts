@@ -37,7 +37,8 @@ const REPLAYED_CALLS = 100;
 
 /**
  * Runs a task of the configuration in this process, without a server, and returns its result. By default each
- * agent gets one attempt, all approvals are granted, and the call rejects with the first failure of an agent.
+ * agent gets one attempt, the approvals of steps are granted, and the call rejects with the first failure of an agent.
+ * The approval of a tool call needs an entry in `answers`.
  * Rejects with InputInvalid for a task with a vote or a workflow, which needs `TestCadre`.
  */
 export async function callTask<Task extends TypedTask>(

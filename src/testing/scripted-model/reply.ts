@@ -35,7 +35,7 @@ export interface ScriptedAnswer {
   readonly kind: 'answer';
   /** Text of the answer. Default: none. */
   readonly text?: string;
-  /** A message before the final answer. Only OpenAI's Responses API sends it. Default: none. */
+  /** A message before the final answer. Only OpenAI's Responses API sends it, so use `openai/NAME`. Default: none. */
   readonly commentary?: string;
   /** Reasoning before the answer. Default: none. */
   readonly reasoning?: string;
@@ -49,10 +49,19 @@ export interface ScriptedAnswer {
   readonly toolCalls?: readonly ScriptedToolCall[];
   /** Finish reason. Default: `tool-calls` if there are any, otherwise `stop`. */
   readonly finish?: 'stop' | 'length' | 'tool-calls' | 'content-filter';
-  /** Replaces `finish` in Chat Completions with a host's own value, such as `''` or `MODEL_ARMOR`. */
+  /**
+   * Replaces `finish` with a host's own value, such as `''` or Gemini's filter `MODEL_ARMOR`. Needs Chat Completions, as
+   * with `compatible/NAME` or `openrouter/NAME`.
+   */
   readonly rawFinish?: string;
   readonly usage?: ScriptedUsage;
-  /** Adds or replaces fields of the usage in Chat Completions, such as OpenRouter's `cost`. */
+  /**
+   * Adds or replaces fields of the usage in Chat Completions.
+   *
+   * - OpenRouter's cost: `{ cost: 0.002 }`
+   * - Mistral's cached tokens: `{ num_cached_tokens: 800 }`
+   * - a prompt that Ollama has cut to half of 4,096 tokens: `{ prompt_tokens: 2050 }`
+   */
   readonly rawUsage?: Readonly<Record<string, unknown>>;
   /** Delay before the reply in ms. Default 0. */
   readonly latency?: number;
