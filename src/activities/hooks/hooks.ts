@@ -81,14 +81,26 @@ export interface TurnEndEvent<
   },
 > extends HookEvent {
   readonly thread: string;
-  /** Position of the turn in its thread, from 1. Calls can arrive in any order, so let the higher number win. */
+  /**
+   * Position of the turn in its thread, from 1. Replaced and imported turns count too. Calls can arrive in any order, so
+   * let the higher number win.
+   */
   readonly number: number;
   readonly status: 'completed' | 'failed' | 'cancelled';
-  /** Doubts about the work of a completed turn. They can name hidden tools. Absent after a clean run. */
+  /**
+   * Doubts about the work of a completed turn. Absent after a clean run. They can name hidden tools, so a page does not get
+   * them. To show them, return `answer.warnings` from `messageMetadata`. A spread of `answer` leaves them out.
+   */
   readonly warnings?: readonly TaskWarning[];
-  /** The turn's `UIMessage`s. The answer is the last one. Attachments have links if the handler has `files`. */
+  /**
+   * The turn's `UIMessage`s, including texts from `turn.say`. The answer is the last one. The turn of a job's notice has no
+   * message of the user.
+   *
+   * A worker does not know your handler, so errors have the general text, and the answer has only Cadre's metadata.
+   * Attachments are `file` parts with links if a handler with `files` has received them, and otherwise `data-file` parts.
+   */
   readonly messages: readonly (Message & { readonly role: 'user' | 'assistant' })[];
-  /** The argument that the handler's `messageMetadata` gets for this turn. Cadre always sets it. */
+  /** Pass it to your handler's `messageMetadata` function to get the metadata that the page has. Cadre always sets it. */
   readonly answer?: EndedAnswer;
   /** Ids of the messages that an edit or a regeneration has replaced. `messages` may use some again, so apply this first. */
   readonly replaced: readonly string[];

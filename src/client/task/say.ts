@@ -24,7 +24,10 @@ import { sharedActionOf } from '../../core/task/replacement';
 export interface SayOptions {
   /** Texts with the same id count once per task. 1 to 100 printable ASCII characters. Default: a new id. */
   readonly id?: string;
-  /** Step that gets the text. Default: the only running model agent, not counting its delegates. */
+  /**
+   * Step that gets the text. Default: the only running model agent, not counting its delegates. If none runs, the only
+   * one that has not started.
+   */
   readonly step?: string;
 }
 
@@ -33,8 +36,10 @@ export interface SaidMessage {
   readonly id: string;
   readonly step: string;
   /**
-   * `delivered`: the text is in the agent's conversation. `queued`: no attempt of the step runs, and the next one gets
-   * the text.
+   * - `delivered`: the text is in the agent's conversation. If it arrived during the last model call, the model answers
+   *   once more.
+   * - `queued`: no attempt of the step runs, and the next one gets the text. The text is lost if the step first fails,
+   *   is cancelled or hands off.
    */
   readonly status: 'delivered' | 'queued';
   /** True if the task already had a text with this id. The result then describes the first text. */

@@ -63,13 +63,17 @@ export interface ThreadOptions extends TaskScope {
 }
 
 export interface ThreadSendOptions {
-  /** Id of the message, any text of up to 1,000 characters. A repeated id returns the first turn. Default: random. */
+  /**
+   * Id of the message, any text of up to 1,000 characters. A repeated id returns the first turn, even if the text
+   * differs. Default: random.
+   */
   readonly id?: string;
-  /** Up to 20 images, PDFs or other files for the agent. */
+  /** Up to 20 images, PDFs or other files for the agent. An edit does not inherit the files of the replaced message. */
   readonly files?: readonly (Blob | StoredFile)[];
   /**
    * Id of a user's message. Its turn and all later ones leave the conversation, and the model reads which of their
-   * calls had effects. `id` may be the same id. Default: the message is appended.
+   * calls had effects. `id` may be the same id. Throws InputInvalid if the conversation does not have the message, for
+   * example because it was already replaced. Default: the message is appended.
    */
   readonly replaces?: string;
   /**
@@ -217,7 +221,10 @@ export class Thread<Answer = string> {
     return outcome === 'dismissed';
   }
 
-  /** Sets the title for `client.threads`: up to 1,000 characters. An empty text removes it. Needs no worker. */
+  /**
+   * Sets the title for `client.threads`: up to 1,000 characters. An empty text removes it. Earlier titles stay in the
+   * store until the thread is deleted. Needs no worker.
+   */
   async setTitle(title: string): Promise<void> {
     if (typeof title !== 'string' || title.length > TITLE_MAXIMUM_LENGTH)
       throw inputInvalid('the title', `a text of up to ${TITLE_MAXIMUM_LENGTH} characters`, title);

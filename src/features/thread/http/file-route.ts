@@ -12,7 +12,16 @@ import { Refusal } from './refusal';
 export interface ChatFiles {
   /** The path or URL at which the browser reaches the handler, such as `/api/chat`. */
   readonly route: string;
-  /** Origins from which the handler fetches a file's link, such as `https://blobs.example.com`. Default: none. */
+  /**
+   * Origins from which the handler fetches a file's link, such as `https://blobs.example.com`. Default: none.
+   * Every admitted caller can read any URL of these origins through the handler, so do not list an internal service.
+   *
+   * - The handler follows up to 5 redirects within these origins, waits up to 30 s per file, and sends no credentials.
+   *   A failed fetch gets status 400.
+   * - It checks addresses as `fetchTool` does. It reaches a private address only if the listed origin is that IP address
+   *   or `localhost`.
+   * - Fetched files count towards `maxMessageBytes`, and each can have up to 20 MiB.
+   */
   readonly origins?: readonly string[];
 }
 

@@ -34,7 +34,11 @@ export interface ChatTransport {
     chatId: string,
     approval: { readonly id: string; readonly approved: boolean; readonly reason?: string },
   ) => Promise<void>;
-  /** Cancels the turn that the page shows, undoes its steps, and withdraws the page's waiting messages. The `stop` of `useChat` only disconnects. */
+  /**
+   * Cancels the turn that the page shows, and undoes its steps. Withdraws the waiting messages that the page has sent, or
+   * that `onWaiting` got last. If the page has not opened the chat, cancels all unfinished turns. The `stop` of `useChat`
+   * only disconnects.
+   */
   readonly cancel: (chatId: string) => Promise<void>;
 }
 
