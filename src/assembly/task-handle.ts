@@ -108,7 +108,8 @@ export class TaskHandle<Result = Record<string, unknown>> {
 
   /**
    * Yields the events of the task's log in order. With `follow`, waits for new events until the task ends or
-   * `signal` aborts. Throws TaskNotFound.
+   * `signal` aborts. `stepStarted` and `stepRetried` appear only when their attempt has ended, so use `pending`
+   * for running attempts. Throws TaskNotFound.
    */
   events(options: FollowOptions = {}): AsyncGenerator<LoggedTaskEvent> {
     return this.log.events(options);

@@ -17,7 +17,10 @@ type PendingActivity = temporal.api.workflow.v1.IPendingActivityInfo;
 
 /** A running activity of a task. `source` belongs to `lastFailure`. */
 export interface PendingStep extends SourceField {
-  /** Id of the step, or `plan` while the leader plans. */
+  /**
+   * Id of the step. The leader's work is `plan`, `aggregate`, `STEP/assign` or `STEP/arbitrate`. Voters are `STEP/1`,
+   * `STEP/2` and so on.
+   */
   readonly step: string;
   readonly agent: string;
   /** `scheduled`: the activity waits for a worker. `started`: a worker runs it. */

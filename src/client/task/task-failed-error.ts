@@ -8,7 +8,8 @@ export class TaskFailedError extends Error {
   override readonly name = 'TaskFailedError';
   readonly type: string;
   /**
-   * Details of the failure. For `StepFailed`: `{ failed, finished, cancelled, notStarted }` with step ids.
+   * Details of the failure. For `StepFailed`: `failed` with the `step`, its `agent` and its `failure`, the step ids
+   * in `finished`, `cancelled` and `notStarted`, and `compensations` if steps were undone.
    */
   readonly details: unknown;
 
