@@ -1,5 +1,6 @@
-// Measures how long a user waits for each command, from a cold start to its end. For a worker, measures the
-// time until the line "worker ready".
+// Measures how long a user waits for each command or import, from a cold start to its end. For a worker,
+// measures the time until the line "worker ready". Compares the CPU time with a script that only loads
+// Temporal's client.
 const { spawn } = require('node:child_process');
 const { mkdtempSync, rmSync } = require('node:fs');
 const { tmpdir } = require('node:os');
@@ -7,18 +8,28 @@ const { join } = require('node:path');
 const { printTable, summary } = require('./measure');
 const { withServer } = require('./stack');
 
-const CLI = join(__dirname, '..', 'dist', 'cli', 'main.js');
+const ROOT = join(__dirname, '..');
+const CLI = join(ROOT, 'dist', 'cli', 'main.js');
 const MEMORY = join(__dirname, 'memory.js');
 const CONFIG = join(__dirname, 'start-up.config.js');
+/** The project that `cadre init` creates, in TypeScript with zod. Its team is named `press`. */
+const PROJECT = join(ROOT, 'examples', 'first-team', 'cadre.config.ts');
 const TASK = 'start-up';
+const BASELINE = "import Temporal's client";
+const LIST_TASKS = `
+  import { CadreClient } from 'cadre/client';
+  const client = await CadreClient.connect({ cadre: 'press' });
+  for await (const task of client.list()) console.log(task.id);
+  await client.close();`;
+
 /**
- * Starts `cadre` with `args`. Returns the time in ms until its output matches `until`, or until it ends. Also
+ * Starts Node with `args`. Returns the time in ms until its output matches `until`, or until it ends. Also
  * returns the CPU time in ms and the peak memory in MiB of the whole process.
  */
-async function start(args, environment, until) {
+async function start({ args, until, cwd }, environment) {
   const began = performance.now();
-  const child = spawn(process.execPath, ['-r', MEMORY, CLI, ...args], {
-    cwd: environment.CADRE_DATA,
+  const child = spawn(process.execPath, ['-r', MEMORY, ...args], {
+    cwd: cwd ?? environment.CADRE_DATA,
     env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -36,22 +47,39 @@ async function start(args, environment, until) {
   const found = until?.test(text) ?? true;
   if (until !== undefined) child.kill('SIGINT');
   const code = await ended;
-  if (code !== 0 || !found) throw new Error(`cadre ${args.join(' ')} ended with ${code}:\n${text}`);
+  if (code !== 0 || !found) throw new Error(`node ${args.join(' ')} ended with ${code}:\n${text}`);
   const [, memory, cpu] = /memory=(\d+)\ncpu=(\d+)/.exec(text) ?? [];
   return { took, cpu: Number(cpu), memory: Number(memory) / 1024 };
+}
+
+function cadre(...args) {
+  return { args: [CLI, ...args] };
+}
+
+/** In the repository's folder, the name `cadre` resolves to this package. */
+function script(code) {
+  return { args: ['--input-type=module', '--eval', code], cwd: ROOT };
 }
 
 /** Returns the measured commands by name. `id` is the id of a completed task. */
 function subjects(id) {
   let runs = 0;
   return {
-    'cadre --version': () => [['--version']],
-    'cadre show ID': () => [['show', id]],
-    'cadre list': () => [['list']],
-    'cadre worker, until it is ready': () => [['worker', '--config', CONFIG], /worker ready/],
-    'cadre run of one step, with a worker of its own': () => [
-      ['run', 'one-step', '--config', CONFIG, '--id', `${TASK}-${(runs += 1)}`],
-    ],
+    [BASELINE]: () => script("import '@temporalio/client'"),
+    'import cadre/client': () => script("import 'cadre/client'"),
+    'import cadre/http': () => script("import 'cadre/http'"),
+    'import cadre/client, connect and list': () => script(LIST_TASKS),
+    'cadre --version': () => cadre('--version'),
+    'cadre list, without a project': () => cadre('list', '--cadre', 'press'),
+    'cadre list': () => cadre('list', '--config', PROJECT),
+    'cadre show ID': () => cadre('show', id, '--config', PROJECT),
+    'cadre status': () => cadre('status', '--config', PROJECT),
+    'cadre worker, until it is ready': () => ({
+      ...cadre('worker', '--config', CONFIG),
+      until: /worker ready/,
+    }),
+    'cadre run of one step, with its own worker': () =>
+      cadre('run', 'one-step', '--config', CONFIG, '--id', `${TASK}-${(runs += 1)}`),
   };
 }
 
@@ -62,14 +90,16 @@ async function run({ quick }) {
   try {
     return await withServer({}, async ({ address }) => {
       const environment = { TEMPORAL_ADDRESS: address, CADRE_DATA: folder };
-      await start(['run', 'one-step', '--config', CONFIG, '--id', TASK], environment);
+      await start(
+        cadre('run', 'one-step', '--config', CONFIG, '--cadre', 'press', '--id', TASK),
+        environment,
+      );
       const wanted = Object.entries(subjects(TASK));
       const measured = new Map(wanted.map(([name]) => [name, []]));
       // Ignore the first round, which loads the files into the disk cache.
       for (let round = 0; round <= rounds; round += 1)
         for (const [name, command] of wanted) {
-          const [args, until] = command();
-          const one = await start(args, environment, until);
+          const one = await start(command(), environment);
           if (round > 0) measured.get(name).push(one);
         }
       return report(measured);
@@ -80,14 +110,23 @@ async function run({ quick }) {
 }
 
 function report(measured) {
-  const rows = [['start-up', 'runs', 'min ms', 'p50 ms', 'max ms', 'CPU p50 ms', 'peak MiB']];
+  const rows = [['start-up', 'runs', 'min ms', 'p50 ms', 'max ms', 'CPU p50 ms', 'CPU ratio', 'peak MiB']];
+  const baseline = measured.get(BASELINE);
   const results = [];
   for (const [name, runs] of measured) {
     const { min, p50, max } = summary(runs.map(({ took }) => took));
     const cpu = summary(runs.map((one) => one.cpu)).p50;
     const memory = Math.max(...runs.map((one) => one.memory));
-    results.push({ name, runs: runs.length, min, p50, max, cpu, memory });
-    rows.push([name, runs.length, ...[min, p50, max, cpu, memory].map(Math.round)]);
+    // Comparing within each round removes changes in the machine's speed.
+    const ratio = summary(runs.map((one, round) => one.cpu / baseline[round].cpu)).p50;
+    results.push({ name, runs: runs.length, min, p50, max, cpu, ratio, memory });
+    rows.push([
+      name,
+      runs.length,
+      ...[min, p50, max, cpu].map(Math.round),
+      ratio.toFixed(2),
+      Math.round(memory),
+    ]);
   }
   printTable(rows);
   return results;

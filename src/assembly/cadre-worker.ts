@@ -9,6 +9,7 @@ import { TemporalBudgets } from '../client/budget/budgets';
 import { membersOf } from '../core/crdt/replicas/members';
 import { checkRuntime } from '../activities/run/check-runtime';
 import { PartWriters } from '../activities/streams/part-writers';
+import { loadDeferredImports } from '../util/deferred-imports';
 import { isLease } from '../core/election/election';
 import { CadreError } from '../core/errors/failures';
 import { DEFAULT_CADRE, MAIN, breakersQueue, validName } from '../core/naming/names';
@@ -118,6 +119,7 @@ export class CadreWorker {
    * StoreMismatch, EncryptionKeyMissing or ReleaseOutdated if the worker disagrees with the team's record.
    */
   static async create(given: CadreWorkerOptions, threads = new WorkflowThreads()): Promise<CadreWorker> {
+    loadDeferredImports();
     const { present = { term: undefined }, skipsTime = false } = testHooks.get(given) ?? {};
     const options = withWholeTeam(given);
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);

@@ -1,5 +1,6 @@
 /** `cadre/testing`: tests a single agent, or a whole team on a server that skips waiting times. */
 import './check-sdk';
+import './load-imports';
 export { type CallOptions, type CallResult, callAgent, compensateAgent } from './call-agent';
 export { type CallTaskOptions, callTask } from './call-task';
 export { Cassette, type CassetteMiss, type CassetteMode, type CassetteOptions } from './cassette';

@@ -6,6 +6,7 @@ import { keepCompiled } from '../../../cli-kit/compile-cache';
 import { untilAborted } from '../../../cli-kit/interrupt';
 import { Output } from '../../../cli-kit/output';
 import { assertNever } from '../../../core/values/json';
+import { loadDeferredImports } from '../../../util/deferred-imports';
 import type { WorkerCommand } from './worker-messages';
 
 const draining = new AbortController();
@@ -42,6 +43,8 @@ async function start({ flags, page }: Extract<WorkerCommand, { type: 'start' }>)
 }
 
 keepCompiled();
+// A spare process loads its code before it is needed.
+loadDeferredImports();
 // Agents may finish after the terminal has closed.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 for (const event of ['disconnect', 'SIGINT', 'SIGTERM']) process.once(event, end);

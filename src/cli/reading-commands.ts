@@ -1,0 +1,20 @@
+/** Commands that usually only read. They start quickly, because they load each module at its first use. */
+export const READING_COMMANDS: readonly string[] = [
+  'list',
+  'show',
+  'log',
+  'inbox',
+  'cost',
+  'tasks',
+  'why',
+  'state',
+  'diff',
+  'export',
+  'verify',
+  'status',
+  'budget',
+  'breakers',
+  'leader',
+  'knowledge',
+  'agents',
+];
