@@ -123,7 +123,7 @@ describe('a file', () => {
     );
     const docs = temporaryFolder({ ...files, 'half.md': whole.subarray(0, whole.length - 1) });
     const { report } = await answer(QUESTION, docs);
-    expect(report).toContain('`half.md`: 1 character not valid UTF-8');
+    expect(report).toContain('`half.md`: is not valid UTF-8 in line 1');
     expect(report).toContain('`restore.md#L1`');
   });
 
