@@ -28,7 +28,7 @@ import { TurnHandle } from './turn-handle';
 import { Attachments } from './attachments';
 import { Conversation } from './conversation';
 import { markUndoneCalls } from './mark-undone-calls';
-import { warnOfExpiredUndo } from './warn-of-expired-undo';
+import { checkExpiredUndo } from './check-expired-undo';
 import { readEffects } from './turn-effects';
 import { chooseReplacement, readRevisions } from './replacement';
 import { type Sender, type ThreadCaller, checkAccess, checkSender } from './thread-access';
@@ -276,7 +276,7 @@ export class Thread<Answer = string> {
       if (given.seen && message.replaces !== undefined) await this.refuseUnseen(queued, given.seen);
       if (turns.some(isBlocking)) throw threadIsBusy();
       if (turns.length > (given.waitingMaximum ?? Infinity)) throw tooManyWait(turns.length - 1);
-      await warnOfExpiredUndo(this.client, this.key, queued.ended, message);
+      await checkExpiredUndo(this.client, this.key, queued.ended, message);
     }
     const outcome = await queueTurn(this.client, this.queue, {
       request: { ...settings, ...omitUndefined({ tenant }), agent, turn },

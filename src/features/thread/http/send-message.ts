@@ -194,6 +194,8 @@ function rethrowForUser(error: unknown): never {
   if (valueAt(error.details, ['field']) === 'waiting') throw new Refusal(409, `${error.message}.`);
   if (error.type === 'MessageRefused')
     throw new Refusal(409, 'The last answer is not finished. Wait for it, or stop it.');
+  if (error.type === 'UndoRefused')
+    throw new Refusal(409, 'The answer is too old to be undone, so nothing was changed. Send a new message.');
   const field = error.type === 'InputInvalid' ? valueAt(error.details, ['field']) : undefined;
   if (field === 'files') throw new Refusal(415, `${error.message}.`);
   if (field === 'seen')

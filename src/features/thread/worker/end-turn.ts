@@ -7,7 +7,7 @@ import { describeTask } from '../../../client/task/task-description';
 import { usageByAgent } from '../../../core/budget/cost';
 import { isCadreError } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { type TaskState, INITIAL_TASK_STATE, isOpen, stepState } from '../../../core/event-log/state';
+import { type TaskState, INITIAL_TASK_STATE, isOpen, pivotPassed, stepState } from '../../../core/event-log/state';
 import type { EndedTurn, History, ThreadState } from '../../../core/thread/records';
 import { readOutcome, shortenOutcome } from '../../../core/thread/entry-outcome';
 import type { ThreadMessage } from '../../../core/thread/message';
@@ -18,6 +18,7 @@ import { type ArtifactStore, FileArtifactStore } from '../../../storage/artifact
 import { isPostgresStore } from '../../../storage/postgres/postgres-artifact-store';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
+import { hasStepsToUndo } from '../../undo/client/task-undo';
 import type { TurnDependencies } from './dependencies';
 import { type EndedTask, type Speaker, type TurnReport, readSpeakers, reportAnswer } from './turn-report';
 import { endUnanswered } from './notice-turns';
@@ -114,7 +115,7 @@ export async function endTurn(
       outcome,
       state,
       at: Date.now(),
-      ...omitUndefined({ after, keptNotices, untrusted }),
+      ...omitUndefined({ after, keptNotices, untrusted, isUndoable: isUndoable(task) || undefined }),
     });
     if (entry.turn === turn) {
       await startHook(start.key, entry);
@@ -127,6 +128,10 @@ export async function endTurn(
     keptNotices = undefined;
     history = await appendExchange(artifacts, start.key, before.history, report.exchange);
   }
+}
+
+function isUndoable(task: TaskState): boolean {
+  return task.phase.kind === 'completed' && hasStepsToUndo(task) && !pivotPassed(task);
 }
 
 function reportTurn(

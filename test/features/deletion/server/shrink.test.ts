@@ -203,14 +203,11 @@ describe.each(stores)('in %s', (_name, openStore) => {
     await expect(client.task(old[2] ?? '').previewUndo()).rejects.toMatchObject(refusal);
     await expect(client.task(old[2] ?? '').undo()).rejects.toMatchObject(refusal);
 
-    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    await say('No booking', { replaces: 'booking', undo: 'all' });
-    expect(model.calls.at(-1)?.request.messages.at(-2)?.text).toMatch(
-      /were not undone, so their effects remain.*secret-3.*too old to be undone/s,
-    );
-    expect(warn).toHaveBeenCalledWith(expect.stringContaining(`remain: ${old[2]}`), {
-      code: 'CADRE_UNDO_EXPIRED',
-    });
+    const messages = await thread().messages();
+    await expect(say('No booking', { replaces: 'booking', undo: 'all' })).rejects.toMatchObject(refusal);
+    expect(await thread().messages()).toEqual(messages);
+    await say('No booking', { replaces: 'booking' });
+    expect(model.calls.at(-1)?.request.messages.at(-2)?.text).toMatch(/their effects remain.*secret-3/s);
     expect(cancel).not.toHaveBeenCalled();
 
     await client.delete(id, { ledger });
@@ -288,10 +285,20 @@ describe.each(stores)('in %s', (_name, openStore) => {
     expect(await open()).toEqual(before);
   });
 
-  test('a retry on a page reports that the expired turn was not undone', async () => {
+  test('a retry on a page is refused if its undo comes too late', async () => {
     const authorize = () => ({ thread: id, agent: 'desk', undo: true });
     const chat = new BrowserChat(chatHandler({ client: () => client, authorize }), { id });
     await chat.sendMessage({ text: 'book:hall' });
+    await expire(chat.lastMessage?.id ?? '');
+    await chat.regenerate();
+    expect(chat.error?.message).toContain('too old to be undone');
+    expect(actions).toHaveLength(1);
+  });
+
+  test('a retry of an expired turn without a compensation reports the effects that remain', async () => {
+    const authorize = () => ({ thread: id, agent: 'desk', undo: true });
+    const chat = new BrowserChat(chatHandler({ client: () => client, authorize }), { id });
+    await chat.sendMessage({ text: 'mail:ada' });
     await expire(chat.lastMessage?.id ?? '');
     expect(await shrink()).toMatchObject({ tasks: 1 });
     const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);

@@ -11,7 +11,7 @@ import type { Page } from './page';
 
 /** The errors that a user may see: a refused request, and a failed answer. */
 const EXPECTED_ERROR =
-  /^The (chat has newer messages|chat has changed|last answer is not finished|answer failed|quota is used up)|You can only read/;
+  /^The (chat has newer messages|chat has changed|last answer is not finished|answer failed|answer is too old|quota is used up)|You can only read/;
 
 /** A chat that needs more clicks and turns than this is in a loop. */
 const PROGRESS_MAXIMUM = 60;
