@@ -5,8 +5,8 @@ import { startFound } from './start-batch';
 
 /**
  * Runs the failed rows of a batch again, from its stored rows and with its last budget and `atOnce`. A stopped or
- * paused batch also continues. Throws TaskNotFound, TaskExists if it belongs to another team, and InputInvalid if it
- * still runs or is a map.
+ * paused batch also continues. An evaluation that may not write stays read-only. Throws TaskNotFound, TaskExists if it
+ * belongs to another team, and InputInvalid if it still runs or is a map.
  */
 export async function retryBatch(client: BatchClient, id: string): Promise<void> {
   const known = await new BatchIndex(client).requireOwn(id);
@@ -24,6 +24,6 @@ export async function retryBatch(client: BatchClient, id: string): Promise<void>
     client,
     { id, known, rows: input, names: [], warnings: [] },
     { task: input.task, rows: [], retryFailed: true, ...scopeOf(input) },
-    { starts: () => undefined, ignored: () => undefined },
+    { starts: () => undefined, ignored: () => undefined, readOnly: input.readOnly },
   );
 }

@@ -5,6 +5,9 @@ import { z } from 'zod';
 import type { AgentContext } from '../../../../src/activities/agent-context';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
 import { step } from '../../../../src/activities/tasks/step';
+import { failureInfo } from '../../../../src/core/errors/failure-info';
+import { errorOfRun } from '../../../../src/features/batch/client/batch-workflow';
+import { retryBatch } from '../../../../src/features/batch/client/retry-batch';
 import { runEvaluation } from '../../../../src/features/evaluation/client/evaluate';
 import type { EvaluationOptions } from '../../../../src/features/evaluation/client/evaluation-options';
 import type { ScorerInput } from '../../../../src/features/evaluation/core/judge-task';
@@ -85,6 +88,15 @@ test.each<[string, Partial<EvaluationOptions>]>([
   expect([seen, paid]).toEqual([[], []]);
   await evaluate('a unwritten', more);
   expect(seen).toHaveLength(2);
+});
+
+test("the workbench's retry of a refused evaluation runs no write", async () => {
+  const refusal = 'the agent "upper" lacks';
+  await expect(evaluate('a', { id: 'refused', allowWrites: false })).rejects.toThrow(refusal);
+  await retryBatch(cadre.client, 'refused');
+  const stop = await errorOfRun(cadre.client.temporal, 'refused');
+  expect(seen).toEqual([]);
+  expect(failureInfo(stop).message).toContain(refusal);
 });
 
 test('a task that only reads needs no `allowWrites`', async () => {
