@@ -1,5 +1,5 @@
 /** Keeps a changed file from repeating the work that earlier batches have done for its rows. */
-import { type RowRecord, batchRoot } from '../core/batch';
+import { type RowRecord, batchRoot, undoneRecord } from '../core/batch';
 import { standingSteps } from '../core/row-revisions';
 import { RowState } from '../core/row-state';
 import { CadreError } from '../../../core/errors/failures';
@@ -20,6 +20,12 @@ export async function refuseRepeatedRows(client: BatchClient, file: string, give
     const position = await findRepeatedRow(client, earlier, given);
     if (position === undefined) continue;
     const place = given.place(position) ?? `row ${position}`;
+    // An undone batch cannot be updated, and its undo leaves the effects without a compensation.
+    if ((await client.artifacts.recall(undoneRecord(batchRoot(earlier.id, earlier.input)))) !== undefined)
+      throw new CadreError(
+        'TaskExists',
+        `The batch ${earlier.id} has run an earlier version of this file, with ${place}, and was undone. Check which of its effects remain. To run all rows again, pass a new --id (\`id\` in code)`,
+      );
     const verb = earlier.state === 'running' ? 'runs' : 'has run';
     throw new CadreError(
       'TaskExists',

@@ -14,6 +14,7 @@ import { legacyRowsOfFile } from '../../../../src/features/batch/client/earlier-
 import { errorOfRun, startRun } from '../../../../src/features/batch/client/batch-workflow';
 import { type RowSource, storeGiven } from '../../../../src/features/batch/client/given-rows';
 import { batchId, batchRoot } from '../../../../src/features/batch/core/batch';
+import { undo } from '../../../../src/features/undo/client/undo';
 import { taskQueue } from '../../../../src/core/naming/names';
 import { agent } from '../../../support/agents';
 import { until } from '../../../support/cli';
@@ -218,6 +219,19 @@ test('a changed file is refused if an earlier batch has standing work for one of
   // The last batch of the file does not have this row.
   await expect(runFile('e1 a2')).rejects.toMatchObject(refusal);
   expect(await runFile('e1 a2', { id: world.id })).toBe('e1 a2');
+});
+
+test('the refusal of a changed file does not advise an update of an undone batch', async () => {
+  const world = new World();
+  const path = join(folder, 'bookings.jsonl');
+  function startFile(n: number): Promise<BatchHandle> {
+    writeFileSync(path, JSON.stringify({ world: world.id, id: 'a', n }));
+    return cadre.client.batch({ task: 'book', rows: path });
+  }
+  const batch = await startFile(1);
+  await outcomes(batch);
+  await errorOfRun(cadre.client.temporal, await undo(cadre.client, batch.id));
+  await expect(startFile(2)).rejects.toThrow(/was undone.*pass a new --id/);
 });
 
 test('a waiting row keeps its steps across an update, and delays a pause', async () => {
