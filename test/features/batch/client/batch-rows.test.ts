@@ -98,6 +98,11 @@ function editWorkbook(...edits: (readonly [string | RegExp, string])[]): Uint8Ar
   return zipSync(Object.fromEntries(parts));
 }
 
+function mergeCells(...ranges: string[]): readonly [string, string] {
+  const cells = ranges.map((range) => `<mergeCell ref="${range}"/>`).join('');
+  return ['</sheetData>', `</sheetData><mergeCells>${cells}</mergeCells>`];
+}
+
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 test.each([
@@ -221,9 +226,17 @@ test('a workbook keeps its values and errors, and unread parts are named', async
 test.each([
   ['hidden or filtered rows (5)', [EMPTY_CELL]],
   ['formulas without a value (B6)', [SHOWN_ROW]],
+  ['merged cells B5:B6', [SHOWN_ROW, EMPTY_CELL, mergeCells('A1:D2', 'B5:B6')]],
   ['numbers whose leading zeros are only a format (D4)', [SHOWN_ROW, EMPTY_CELL, PADDED]],
 ])('a workbook with %s is refused', async (problem, edits) => {
   await expect(rowsOf('misread.xlsx', editWorkbook(...edits))).rejects.toThrow(problem);
+});
+
+test('merged titles, and merged cells without a value, lose nothing', async () => {
+  const title = ['<row r="3">', '<row r="2"><c r="B2" t="str"><v>Draft</v></c></row><row r="3">'] as const;
+  const emptyCell = ['<c r="C5" t="b"><v>0</v></c>', ''] as const;
+  const workbook = editWorkbook(SHOWN_ROW, EMPTY_CELL, title, emptyCell, mergeCells('A1:A2', 'C5:C6'));
+  expect(await rowsOf('titles.xlsx', workbook)).toHaveLength(3);
 });
 
 test('hidden folders and system files are not rows', async () => {

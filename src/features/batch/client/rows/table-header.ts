@@ -7,6 +7,8 @@ export interface TableRecord {
   readonly cells: readonly string[];
   /** Indexes of the cells that a workbook stores as numbers. They have decimal points. */
   readonly numbers?: readonly number[];
+  /** A merged range, such as `B5:B6`, whose value a workbook shows in this record but stores only in an earlier one. */
+  readonly mergedRange?: string | undefined;
 }
 
 /** Number of records in which the header is looked for. */

@@ -54,6 +54,7 @@ export class Table {
         if (cells.length > width || cells.slice(names.length).some(isFilled))
           throw this.tooManyCells(record, names.length);
         if (record.numbers === undefined) this.refuseSpill(record, named);
+        this.refuseMerged(record);
         if (cells.length < named) short.push(line);
         if (named > 1 && names.every((name, index) => name === cells[index]?.trim())) repeated.push(line);
         else yield [this.rowOf(names, record), line];
@@ -73,6 +74,15 @@ export class Table {
     throw new CadreError(
       'InputInvalid',
       `Line ${line} of ${this.source.name} has ${shown(cells[index] ?? '')} in column ${index + 1}, which has no name: put texts that contain the separator in quotes, or name that column in the header`,
+    );
+  }
+
+  /** A merged customer applies to each of its rows, but a merged amount may be their sum. Only the user knows. */
+  private refuseMerged({ line, mergedRange }: TableRecord): void {
+    if (mergedRange === undefined) return;
+    throw new CadreError(
+      'InputInvalid',
+      `Line ${line} of ${this.source.name} has no value in the merged cells ${mergedRange}: unmerge them, and give each row its own value`,
     );
   }
 

@@ -4,6 +4,7 @@ import { officeParts } from '../../../../util/files/office/office-parts';
 import { type Sheet, cellText, readSheets } from '../../../../util/files/office/read-sheets';
 import { type Source, readWhole, reasonOf } from './source';
 import { type TableRecord, isFilled } from './table-header';
+import { findMergedRows } from './merged-cells';
 import { refuseMisreadCells } from './refuse-misread-cells';
 
 /** Reads the first visible sheet of an XLSX file that is not empty. */
@@ -13,10 +14,13 @@ export async function* workbookRecords(source: Source): AsyncGenerator<TableReco
     const message = `Cannot read ${source.name} as a workbook (${reasonOf(cause)}): save it as .xlsx without a password, or as CSV`;
     throw new CadreError('InputInvalid', message, { cause });
   });
-  for (const [index, values] of (sheet?.data ?? []).entries()) {
+  if (sheet === undefined) return;
+  const merged = findMergedRows(sheet);
+  for (const [index, values] of sheet.data.entries()) {
+    const line = index + 1;
     const cells = values.map(cellText);
     const numbers = values.flatMap((value, column) => (typeof value === 'number' ? [column] : []));
-    if (cells.some(isFilled)) yield { line: index + 1, cells, numbers };
+    if (cells.some(isFilled)) yield { line, cells, numbers, mergedRange: merged.get(line) };
   }
 }
 
