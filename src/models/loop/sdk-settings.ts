@@ -165,8 +165,10 @@ function checkProviderRules(agent: string, name: string, settings: object, { app
   if (approval) throw refuseField(agent, `rights.${name}.approval`, RUN_BY_PROVIDER);
   const rules: unknown = Reflect.get(settings, 'toolApproval');
   if (typeof rules === 'function')
-    return warnOnce(
-      `\`toolApproval\` of the agent "${agent}" cannot stop the tool ${name}: the provider runs it`,
+    throw refuseField(
+      agent,
+      'toolApproval',
+      `a function for all tools cannot stop ${name}, which the provider runs. Use an object with one entry per tool, and leave ${name} out`,
     );
   const rule = valueAt(rules, [name, 'type']) ?? valueAt(rules, [name]) ?? 'approved';
   if (rule !== 'approved' && rule !== 'not-applicable')

@@ -153,6 +153,7 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
     ],
     ['tools.pay.approval', wrap({ tools: { pay: { ...pay, approval: true } } })],
     ['tools.web.needsApproval', wrap({ tools: { pay, web: { ...web, needsApproval: true } } })],
+    ['one entry per tool', wrap({ tools: { pay, web }, toolApproval: () => 'user-approval' })],
     ['toolApproval.web', wrap({ tools: { pay, web }, toolApproval: { web: 'denied' } })],
     [
       'rights.web.approval',
