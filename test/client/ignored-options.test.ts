@@ -6,6 +6,9 @@ import { chatHandler } from '../../src/features/thread/http/chat-handler';
 import { commandAgent, defineAgent, defineTask, fileTools, modelAgent, step } from '../../src/index';
 import { Replica } from '../../src/knowledge';
 import { Cassette } from '../../src/testing/cassette';
+import { LambdaEmulator } from '../../src/testing/lambda/lambda-emulator';
+import { S3ArtifactStore } from '../../src/storage/s3/s3-artifact-store';
+import { S3Ledger } from '../../src/storage/s3/s3-ledger';
 import { NO_STORE } from '../../src/storage/store-file';
 
 const definition = {
@@ -46,6 +49,8 @@ describe('before it contacts a server,', () => {
     ignoresRecord: true,
   });
   const chat = chatHandler({ client: () => client, authorize: () => undefined });
+  const credentials = { accessKeyId: 'id', secretAccessKey: 'key' };
+  const bucket = { bucket: 'chats', endpoint: 'http://127.0.0.1', credentials };
 
   test.each<[string, () => Promise<unknown>]>([
     ['client.status', () => client.status(typo)],
@@ -60,6 +65,10 @@ describe('before it contacts a server,', () => {
     ['task.answer', () => client.task('one').answer('pay', 'yes', { hash: '', ...typo })],
     ['the access of chat.messages', () => chat.messages({ thread: 'one', ...typo })],
     ['Cassette.open', () => Cassette.open('answers.json', typo)],
+    ['breakers.operate', () => client.breakers.operate('model', 'trip', typo)],
+    ['an S3 store', async () => new S3ArtifactStore({ ...bucket, ...typo })],
+    ['an S3 store', async () => new S3Ledger({ ...bucket, ...typo })],
+    ['LambdaEmulator.start', async () => (await LambdaEmulator.start({ functions: {}, ...typo })).stop()],
   ])('a client refuses an unknown option of %s', async (owner, call) => {
     await expect(call()).rejects.toThrow(`\`budgets\` is not an option of ${owner}.`);
   });

@@ -12,6 +12,7 @@ import {
 } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
 import { type BreakerMemo, breakerMemo, readBreakerMemo } from '../../core/breaker/start';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { validKey } from '../../core/naming/key';
 import {
   BREAKER_WORKFLOW,
@@ -117,8 +118,10 @@ export class TemporalBreakers {
   async operate(
     key: string,
     how: BreakerCommandKind,
-    { note = '', settings }: { note?: string; settings?: BreakerSettings } = {},
+    options: { note?: string; settings?: BreakerSettings } = {},
   ): Promise<BreakerStatus> {
+    refuseUnknownOptions('breakers.operate', options, { note: true, settings: true });
+    const { note = '', settings } = options;
     const command = { how, note, ...omitUndefined({ settings }) };
     checkCommand(key, command);
     const asOf = await readClock(this.client);

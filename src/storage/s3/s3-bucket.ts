@@ -10,6 +10,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { CadreError, type FailureType, inputInvalid } from '../../core/errors/failures';
+import { type KnownOptions, refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { accessDenied, toDeniedFailure } from '../../core/errors/store-outage';
 import { type AwsCredentials, lacksCredentials } from './aws-credentials';
 import { type ListedObject, parseListing } from './s3-listing';
@@ -42,6 +43,15 @@ export interface S3BucketOptions {
    */
   readonly patience?: number;
 }
+
+const OPTIONS: KnownOptions<S3BucketOptions> = {
+  bucket: true,
+  prefix: true,
+  endpoint: true,
+  region: true,
+  credentials: true,
+  patience: true,
+};
 
 const BUCKET = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 const PREFIX = /^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$/;
@@ -119,9 +129,11 @@ export class S3Bucket {
 
   /** `failure`: type of the failure if the server cannot be reached or denies access. Throws InputInvalid. */
   constructor(
-    { bucket, prefix = '', endpoint, region = 'us-east-1', ...options }: S3BucketOptions,
+    options: S3BucketOptions,
     private readonly failure: FailureType,
   ) {
+    refuseUnknownOptions('an S3 store', options, OPTIONS);
+    const { bucket, prefix = '', endpoint, region = 'us-east-1' } = options;
     if (!BUCKET.test(bucket)) throw inputInvalid('bucket', 'the name of a bucket', bucket);
     if (prefix !== '' && !PREFIX.test(prefix)) {
       throw inputInvalid('prefix', 'parts of letters, digits, ".", "_" and "-", divided by "/"', prefix);

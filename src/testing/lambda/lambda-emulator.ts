@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
+import { refuseUnknownOptions } from '../../core/errors/ignored-options';
 import { addressOf, listen } from '../loopback';
 import { type Functions, answerRequest, invokeNow } from './api';
 import { type LambdaFunction, LATEST, arnOf, defineFunction } from './function';
@@ -104,6 +105,16 @@ export class LambdaEmulator {
    * the port is in use.
    */
   static async start(options: LambdaEmulatorOptions): Promise<LambdaEmulator> {
+    refuseUnknownOptions('LambdaEmulator.start', options, {
+      functions: true,
+      port: true,
+      retryPauses: true,
+      idleTimeout: true,
+      onLog: true,
+      onStart: true,
+      onEnd: true,
+      inheritEnvironment: true,
+    });
     const definitions = Object.entries(options.functions);
     for (const [name, given] of definitions) defineFunction(name, given);
     const emulator = new LambdaEmulator(await listen(options.port), options);

@@ -7,7 +7,13 @@ import { describeTask } from '../../../client/task/task-description';
 import { usageByAgent } from '../../../core/budget/cost';
 import { isCadreError } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { type TaskState, INITIAL_TASK_STATE, isOpen, pivotPassed, stepState } from '../../../core/event-log/state';
+import {
+  type TaskState,
+  INITIAL_TASK_STATE,
+  isOpen,
+  pivotPassed,
+  stepState,
+} from '../../../core/event-log/state';
 import type { EndedTurn, History, ThreadState } from '../../../core/thread/records';
 import { readOutcome, shortenOutcome } from '../../../core/thread/entry-outcome';
 import type { ThreadMessage } from '../../../core/thread/message';
