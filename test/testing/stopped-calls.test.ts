@@ -183,7 +183,7 @@ describe('a finished loser of a race', () => {
   test.each<[string, Use]>([
     ['`Promise.race`', (winner, loser) => Promise.race([winner, loser])],
     ['`Promise.any`', (winner, loser) => Promise.any([winner, loser])],
-    ['`catch` and `finally`', (winner, loser) => Promise.any([winner, loser.catch(String).finally(String)])],
+    ['`catch`', (winner, loser) => Promise.any([winner, loser.catch(String)])],
     [
       'a race after its end',
       (winner, loser, context) => settle(context).then(() => Promise.race([winner, loser])),
@@ -221,6 +221,21 @@ describe('a finished loser of a race', () => {
   ])('stays if it %s', async (_title, use) => {
     await run(racing(use));
     expect(log).toEqual(['room', 'tent']);
+  });
+
+  test('stays if a pool uses the race to limit its running calls', async () => {
+    await run(async (context) => {
+      const running = new Set<Promise<unknown>>();
+      for (const item of ['room', 'tent', 'bus']) {
+        const booking: Promise<unknown> = context.call(book, item).finally(() => running.delete(booking));
+        running.add(booking);
+        if (running.size < 2) continue;
+        await Promise.race(running);
+        await settle(context);
+      }
+      await Promise.all(running);
+    });
+    expect(log).toEqual(['room', 'tent', 'bus']);
   });
 
   test('stays if it comes after the pivot', async () => {

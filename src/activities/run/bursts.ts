@@ -9,8 +9,6 @@ import { isRecord } from '../../core/values/json';
 import { type UnrecordedRead, watchUnrecordedReads } from './unrecorded-reads';
 
 const RACES = ['race', 'any'] as const;
-/** Methods of a promise whose handlers do not get its value. */
-const PASSING = ['catch', 'finally'] as const;
 
 type Method<Result> = (this: unknown, argument: unknown) => Result;
 
@@ -28,7 +26,7 @@ export class Bursts {
   private readonly races = new WeakSet<Promise<unknown>>();
   /** Derived promises that have decided a race. */
   private readonly winners = new WeakSet<Promise<unknown>>();
-  /** Derived promises that pass a value on without showing it to a handler. */
+  /** Promises from `catch`, which pass a value on without running a handler. */
   private readonly passing = new WeakSet<Promise<unknown>>();
   private readonly rejected = new Map<Promise<unknown>, unknown>();
   /** Promises that were not derived from another one. */
@@ -64,7 +62,7 @@ export class Bursts {
           }),
         );
         const stopHook = this.watchPromises(made);
-        const restores = [...this.watchRaces(made), ...this.watchPassing(), this.watchTimerSignals()];
+        const restores = [...this.watchRaces(made), this.watchCatches(), this.watchTimerSignals()];
         const stopReads = this.unrecordedRead
           ? undefined
           : watchUnrecordedReads((read) => (this.unrecordedRead = read));
@@ -133,14 +131,13 @@ export class Bursts {
     );
   }
 
-  private watchPassing(): (() => void)[] {
-    return PASSING.map((name) =>
-      wrapMethod<Promise<unknown>>(Promise.prototype, name, (original, handler) => {
-        const next = original(handler);
-        this.passing.add(next);
-        return next;
-      }),
-    );
+  /** `finally` counts as a receiver, because a pool uses it to note that a wanted call is done. */
+  private watchCatches(): () => void {
+    return wrapMethod<Promise<unknown>>(Promise.prototype, 'catch', (original, handler) => {
+      const next = original(handler);
+      this.passing.add(next);
+      return next;
+    });
   }
 
   private watchTimerSignals(): () => void {
