@@ -62,8 +62,10 @@ export function stopEvents(state: TaskState, request: unknown): TaskEvent[] {
 
 /** Returns the events for the calls whose signals a function has aborted before it got their results. */
 export function abortEvents(state: TaskState, aborted: readonly string[]): TaskEvent[] {
+  // A spare call loses its earlier stop when the function makes it again.
+  const isRecorded = (step: string): boolean => isStopped(state, step) && !callStep(state, step)?.call?.spare;
   return aborted
-    .filter((step) => !isStopped(state, step) && !isProtectedByPivot(state, step))
+    .filter((step) => !isRecorded(step) && !isProtectedByPivot(state, step))
     .map((step) => ({ type: 'stepStopped', step, by: 'signal' }));
 }
 
