@@ -169,6 +169,31 @@ describe('the decision `accept`', () => {
     await end(task);
   });
 
+  test.each(['run', 'lead'])('repeats no call if `%s` has added one before it', async (step) => {
+    const use = (caller: Caller): void => {
+      world.lead = (_input, context) => caller(context);
+      world.run = step === 'run' ? caller : ({ call }) => call(lead, 'trip');
+    };
+    const before: Caller = ({ call }) => call(book, 'room', { approval: true });
+    use(before);
+    const task = await start(world.run);
+    const booking = step === 'run' ? 'book' : 'lead.book';
+    await stepIs(task, booking, 'awaitingApproval');
+    use(async ({ call }) => [await call(book, 'car'), await call(book, 'room')]);
+    await task.answer(booking, 'yes', { hash: (await task.question(booking)).hash });
+    await accept(task, step);
+    await until(async () => {
+      const { phase } = (await task.describe()).state;
+      return phase.kind === 'completed' || JSON.stringify(phase).includes('would repeat the accepted call');
+    });
+    expect(world.log).toEqual(['room']);
+    // After a rollback, the same call may follow as new work.
+    use(async (context) => [await before(context), await context.call(book, 'room')]);
+    await task.resolve(step, 'retry').catch(() => undefined);
+    expect(await end(task)).toEqual(['room done', 'room done']);
+    expect(world.log).toEqual(['room', 'room']);
+  });
+
   test('waits for the answer to an open approval of the old input', async () => {
     const release =
       (item: string): Run =>
@@ -403,6 +428,18 @@ test('the retry of a row runs only its undone calls again', async () => {
     failed: 0,
   });
   expect(world.log).toEqual(['room']);
+});
+
+test('the retry of a row starts no call whose signal has aborted', async () => {
+  world.run = async ({ call }) => [
+    await call(mail, 'hello', { signal: AbortSignal.abort() }).catch(() => null),
+    await call(broken, 'car'),
+  ];
+  const options = { task: 'job', rows: [{}], id: batchId() };
+  expect(await ended(await client().batch(options))).toMatchObject({ failed: 1 });
+  world.isBroken = false;
+  expect(await ended(await client().batch({ ...options, retryFailed: true }))).toMatchObject({ failed: 0 });
+  expect(world.log).toEqual(['undo car']);
 });
 
 test('a row that waits for a message holds no slot', async () => {

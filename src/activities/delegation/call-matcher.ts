@@ -45,6 +45,8 @@ export class CallMatcher {
   private readonly unmatched = new Map<string, CallRecord[]>();
   /** Recorded calls whose change a person has accepted. */
   private readonly accepted: readonly CallRecord[];
+  /** Accepted calls that the caller has made in their first form. */
+  private readonly rolledBack = new Set<CallRecord>();
 
   /** `prefix`: start of the ids of the calls. `untrusted`: the first step whose untrusted output the caller has. */
   constructor(
@@ -189,6 +191,16 @@ export class CallMatcher {
     );
   }
 
+  /** Returns an accepted call that a new call would run again. The code has then added a call before it, and not reworded it. */
+  findRepeated(): CallRecord | undefined {
+    return this.accepted.find(
+      (record) =>
+        record.wait === undefined &&
+        !this.rolledBack.has(record) &&
+        this.added.some(({ call }) => call?.key === record.firstKey),
+    );
+  }
+
   /** Counts the new call `step` as a repeat of `record`. */
   replace(step: Step, record: CallRecord): void {
     this.added.splice(this.added.indexOf(step), 1);
@@ -226,10 +238,13 @@ export class CallMatcher {
     origin: Omit<CallOrigin, 'by' | 'key' | 'after'> = {},
   ): MatchedCall {
     const key = hashText(canonicalJson(identity));
+    const rolledBack = this.findRolledBack(key);
+    if (rolledBack !== undefined) {
+      this.rolledBack.add(rolledBack);
+      return this.take(rolledBack);
+    }
     const record = this.takeNext(key, origin.place !== undefined);
     if (record !== undefined && !record.spare) return { id: record.id, record };
-    const rolledBack = record === undefined ? this.findRolledBack(key) : undefined;
-    if (rolledBack !== undefined) return this.take(rolledBack);
     const known = record?.id ?? this.correctId(name);
     // The task leaves out the calls of a model that do not fit.
     if (known === undefined && origin.place === undefined && this.count >= CALLS_MAXIMUM)
@@ -249,9 +264,11 @@ export class CallMatcher {
     return index < 0 ? undefined : records.splice(index, 1)[0];
   }
 
-  /** Returns the next unrepeated call that had `key` before a person accepted a change. */
+  /** Returns the next unrepeated call that had `key` before a person accepted a change, unless an earlier one has `key` now. */
   private findRolledBack(key: string): CallRecord | undefined {
-    return this.accepted.find((one) => one.firstKey === key && this.unmatched.get(one.key)?.includes(one));
+    if (!this.accepted.some(({ firstKey }) => firstKey === key)) return undefined;
+    const next = this.missing().find((one) => one.key === key || one.firstKey === key);
+    return next?.key === key ? undefined : next;
   }
 
   private hasPrerequisites({ prerequisites = [] }: CallRecord): boolean {

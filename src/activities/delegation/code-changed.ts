@@ -36,6 +36,14 @@ export async function callsReworded(
   return new CadreError('CodeChanged', `${formatMissing(who, record)}: ${difference}${others}`, { details });
 }
 
+/** Returns the error for a caller that would run the old form of an accepted call a second time. */
+export function callRepeated(who: string, { id, agent }: CallRecord): CadreError {
+  return new CadreError(
+    'CodeChanged',
+    `${who} would repeat the accepted call "${id}" (${agent}) with its old input, so the new code may have added a call before it. Deploy the earlier code again. If the second call is intended, give it another \`id\``,
+  );
+}
+
 function formatMissing(who: string, { id, agent }: CallRecord): string {
   return `${who} does not repeat its call "${id}" (${agent})`;
 }

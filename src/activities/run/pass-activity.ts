@@ -7,6 +7,7 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { DAMAGED, toDeniedFailure } from '../../core/errors/store-outage';
 import { INLINE_MAXIMUM_BYTES } from '../../core/values/stored';
 import { store } from '../../storage/stored-values';
+import { callRepeated } from '../delegation/code-changed';
 import { type CallDependencies, prepareCalls } from '../delegation/prepare-calls';
 import type { Task } from '../tasks/define-task';
 import { KeyNeeded } from '../tasks/queue-key';
@@ -82,6 +83,8 @@ async function reportPass(
   const end = running.end();
   if (end !== undefined && 'error' in end)
     return { ...toFailedPass(end.error), ...logThrown(log, 'The function of a task threw', end.error) };
+  const repeated = matcher.findRepeated();
+  if (repeated !== undefined) throw callRepeated(`The task "${running.task}"`, repeated);
   const givenUp = end && deliveries.listGivenUp();
   const aborted = omitUndefined({ aborted: orUndefined(running.listAborted()) });
   const added = matcher.added.splice(0);
