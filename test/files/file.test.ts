@@ -67,6 +67,11 @@ test.each([
     new File(['a'], 'A.CSV', { type: 'application/vnd.ms-excel' }),
     'text/csv',
   ],
+  [
+    'TypeScript in a legacy encoding, which a browser calls a video',
+    new File([Buffer.from('// K\xf6ln\n', 'latin1')], 'a.ts', { type: 'video/mp2t' }),
+    'text/plain',
+  ],
   ['a text with a character set', new Blob(['a'], { type: 'text/plain; charset=utf-8' }), 'text/plain'],
 ])('the media type of %s', async (_title, blob, mediaType) => {
   expect(await storeFile(NO_STORE, blob)).toMatchObject({ mediaType });

@@ -162,6 +162,8 @@ describe.each(['openai.responses', 'anthropic.messages', 'google.generative-ai']
       ['text/plain', latin1('city\nK\xf6ln'), '"a.csv" is not valid UTF-8 in line 2'],
       ['application/octet-stream', latin1('city\nK\xf6ln'), 'saved as UTF-8'],
       ['text/csv', utf16('city\nKöln'), '"a.csv" is not text'],
+      ['application/octet-stream', utf16('city\nKöln'), 'saved as UTF-8'],
+      ['application/sql', utf16('select 1;\n').swap16(), 'saved as UTF-8'],
       ['text/plain', utf16('\ufeffcity\nKöln'), 'city\nKöln'],
       ['text/plain; charset=windows-1252', latin1('city\nK\xf6ln'), 'city\nKöln'],
     ])('of the type %s that is not UTF-8 becomes a note or text (%#)', (mediaType, data, expected) => {
@@ -169,6 +171,11 @@ describe.each(['openai.responses', 'anthropic.messages', 'google.generative-ai']
         type: 'text',
         text: expect.stringContaining(expected) as string,
       });
+    });
+
+    test('that is no text stays a file', () => {
+      const workbook = Buffer.concat([Buffer.from('d0cf11e0a1b11ae1', 'hex'), Buffer.alloc(504)]);
+      expect(send(workbook, 'application/vnd.ms-excel')).toMatchObject({ type: 'file' });
     });
   },
 );

@@ -4,7 +4,7 @@ import type {
   LanguageModelV3FilePart,
   LanguageModelV3TextPart,
 } from '@ai-sdk/provider';
-import { UTF_8, decodeText } from '../../util/files/decode-text';
+import { START_BYTES, UTF_8, decodeText } from '../../util/files/decode-text';
 import { wording } from '../../util/wording';
 import type { ModelFacts } from '../model-facts';
 
@@ -52,7 +52,7 @@ function asText(
     text,
     ...(providerOptions && { providerOptions }),
   });
-  if (decoded.kind === 'binary' && !TEXT_TYPE.test(mediaType)) return undefined;
+  if (decoded.kind === 'binary' && !TEXT_TYPE.test(mediaType) && !mayBeUtf16(bytes)) return undefined;
   if (decoded.kind !== 'text') {
     const note = `[The file ${JSON.stringify(filename)} ${decoded.problem}, so you cannot read it. Ask for a copy that is saved as UTF-8.]`;
     return makePart(wording(note, { undecodable: filename }));
@@ -62,4 +62,10 @@ function asText(
     : provider.includes('anthropic') && mediaType === 'text/plain';
   if (isTaken && decoded.encoding === UTF_8 && decoded.text !== '') return undefined;
   return makePart(`<file name=${JSON.stringify(filename)}>\n${decoded.text}\n</file>`);
+}
+
+/** UTF-16 without a byte-order mark looks binary. Earlier chats have such files, and providers refuse them. */
+function mayBeUtf16(bytes: Uint8Array): boolean {
+  const [start, isCut] = [bytes.subarray(0, START_BYTES), bytes.length > START_BYTES];
+  return ['utf-16le', 'utf-16be'].some((encoding) => decodeText(start, { encoding, isCut }).kind === 'text');
 }

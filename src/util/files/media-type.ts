@@ -44,7 +44,12 @@ export function mediaTypeOf(content: Buffer, name: string, declared: string): st
   if (isUnknown) return BY_EXTENSION[findOfficeFormat(content) ?? ''] ?? UNKNOWN;
   // Browsers derive the type from the name, so they declare TypeScript as video/mp2t.
   const isMedia = /^(audio|video|image)\/(?!svg)/.test(type);
+  return isMedia && isText(content) ? 'text/plain' : type;
+}
+
+/** Text in a legacy encoding counts too. It cannot be decoded, but has no zero bytes. */
+function isText(content: Buffer): boolean {
   const sample = content.subarray(0, TEXT_SAMPLE_BYTES);
-  const isText = isMedia && decodeBytes(sample, { isCut: sample.length < content.length }).kind === 'text';
-  return isText ? 'text/plain' : type;
+  const { kind } = decodeBytes(sample, { isCut: sample.length < content.length });
+  return kind === 'text' || (kind === 'invalid' && !sample.includes(0));
 }
