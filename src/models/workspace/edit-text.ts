@@ -27,10 +27,10 @@ export function* splitLines(text: string): Generator<string> {
 }
 
 /** Returns `text` in the format of the file that it replaces. Throws InputInvalid. */
-export function rewriteText(file: Decoded, text: string): Buffer {
+export function rewriteText(file: Decoded, text: string, folderEncoding: string | undefined): Buffer {
   const lacksMark = file.text.startsWith(BYTE_ORDER_MARK) && !text.startsWith(BYTE_ORDER_MARK);
   const fitted = fitLineEnds(lacksMark ? BYTE_ORDER_MARK + text : text, file.text, findLineEnd(file.text));
-  return requireDeclared(requireEncoded(fitted, file.encoding), file.encoding);
+  return requireDeclared(requireEncoded(fitted, file.encoding), file.encoding, folderEncoding);
 }
 
 /** Returns `content` after the edit. Checks the size before it builds the result. Throws InputInvalid and InputTooLarge. */
@@ -38,6 +38,7 @@ export async function editText(
   { text, encoding }: Decoded,
   content: Uint8Array,
   { path, old, new: replacement, all }: Edit,
+  folderEncoding: string | undefined,
 ): Promise<Buffer> {
   const encode = (part: string): Buffer => requireEncoded(part, encoding);
   if (!encode(text).equals(content))
@@ -80,7 +81,8 @@ export async function editText(
     chunk = '';
     await pauses.pause();
   }
-  return requireDeclared(Buffer.concat([...chunks, encode(chunk + text.slice(done))]), encoding);
+  const edited = Buffer.concat([...chunks, encode(chunk + text.slice(done))]);
+  return requireDeclared(edited, encoding, folderEncoding);
 }
 
 function requireEncoded(text: string, encoding: string): Buffer {
@@ -93,9 +95,9 @@ function requireEncoded(text: string, encoding: string): Buffer {
 }
 
 /** Refuses a change of the declaration that states a file's encoding, because the file would become unreadable. */
-function requireDeclared(content: Buffer, encoding: string): Buffer {
+function requireDeclared(content: Buffer, encoding: string, folderEncoding: string | undefined): Buffer {
   if (encoding.startsWith('UTF-') || isAscii(content)) return content;
-  const decoded = decodeBytes(content);
+  const decoded = decodeBytes(content, { folderEncoding });
   if (decoded.kind === 'text' && decoded.encoding === encoding) return content;
   const message = `The file is in ${encoding}, so it must keep declaring that encoding. ${TO_UTF_8}`;
   throw new CadreError('InputInvalid', wording(message, { declared: encoding }));

@@ -23,7 +23,8 @@ export interface VersionTool<Input = never> {
   readonly description: string;
   readonly input: z.ZodType;
   readonly rights: ToolRights;
-  readonly run: (input: Input, version: FolderVersion) => Promise<ToolEffect>;
+  /** `folderEncoding`: the option `workspace.encoding`. */
+  readonly run: (input: Input, version: FolderVersion, folderEncoding?: string) => Promise<ToolEffect>;
 }
 
 const LINES_MAXIMUM = 2000;
@@ -51,10 +52,11 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       line: z.int().min(1).optional().describe(fixedWording('First line. Default 1')),
     }),
     rights: READS,
-    async run({ path, line = 1 }, version) {
+    async run({ path, line = 1 }, version, folderEncoding) {
       const { text, encoding } = requireText(
         path,
         await version.read(findFile(version, await findPath(version, path))),
+        folderEncoding,
       );
       const shown: string[] = [];
       let [lines, length] = [0, 0];
@@ -80,12 +82,13 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
     description: fixedWording('Creates or replaces a text file in the workspace, with its folders.'),
     input: z.object({ path: PATH, content: z.string() }),
     rights: CHANGES,
-    async run({ path, content }, version) {
+    async run({ path, content }, version, folderEncoding) {
       const found = await findPath(version, path);
       const old =
-        version.entries.has(found) && requireText(path, await version.read(findFile(version, found)));
+        version.entries.has(found) && requireText(path, await version.read(findFile(version, found)), folderEncoding);
+      const written = old ? rewriteText(old, content, folderEncoding) : Buffer.from(content);
       return {
-        version: await writeFile(version, found, old ? rewriteText(old, content) : Buffer.from(content)),
+        version: await writeFile(version, found, written),
         text: wording(`Wrote ${path}`, { wrote: path }),
       };
     },
@@ -97,10 +100,11 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
     ),
     input: z.object({ path: PATH, old: z.string().min(1), new: z.string(), all: z.boolean().optional() }),
     rights: CHANGES,
-    async run(edit, version) {
+    async run(edit, version, folderEncoding) {
       const found = await findPath(version, edit.path);
       const content = await version.read(findFile(version, found));
-      const edited = await editText(requireText(edit.path, content), content, edit);
+      const old = requireText(edit.path, content, folderEncoding);
+      const edited = await editText(old, content, edit, folderEncoding);
       return {
         version: await writeFile(version, found, edited),
         text: wording(`Edited ${edit.path}`, { edited: edit.path }),
@@ -145,7 +149,7 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
     ),
     input: z.object({ text: z.string().min(1), path: FOLDER }),
     rights: READS,
-    async run({ text, path = '' }, version) {
+    async run({ text, path = '' }, version, folderEncoding) {
       const files = (await listBelow(version, path)).filter(
         ([, { kind }]) => kind === 'file' || kind === 'executable',
       );
@@ -154,7 +158,7 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
       const undecodable: string[] = [];
       let hasBinary = false;
       for (const [file, entry] of sortByPack(searched, ([, one]) => one)) {
-        const decoded = decodeBytes(await version.read(entry));
+        const decoded = decodeBytes(await version.read(entry), { folderEncoding });
         const content = decoded.kind === 'text' ? decoded.text : undefined;
         hasBinary ||= decoded.kind === 'binary';
         if (decoded.kind === 'invalid') undecodable.push(file);
@@ -223,11 +227,11 @@ async function listBelow(version: FolderVersion, given: string): Promise<[string
   return [...version.entries].filter(isBelow).sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
-function requireText(path: string, content: Uint8Array): Decoded {
-  const decoded = decodeBytes(content);
+function requireText(path: string, content: Uint8Array, folderEncoding: string | undefined): Decoded {
+  const decoded = decodeBytes(content, { folderEncoding });
   if (decoded.kind === 'text') return decoded;
   if (decoded.kind === 'binary') throw refusal(`${path} is not a text file`);
-  const message = `${path} ${decoded.problem}, so it is neither read nor changed. Ask the user to save it as UTF-8`;
+  const message = `${path} ${decoded.problem}, so it is neither read nor changed. Ask the user to state its encoding in \`workspace.encoding\`, or to save it as UTF-8`;
   throw refusal(wording(message, { undecodable: path }));
 }
 

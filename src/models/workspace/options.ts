@@ -6,6 +6,7 @@ import { jsonSchemaOf } from '../../activities/schemas/json-schema';
 import { durationMs, refuseUnknown } from '../../activities/definition/policy-fields';
 import { isRecord } from '../../core/values/json';
 import { type StoredFolder, type WithWorkspace, isWithWorkspace } from '../../core/values/stored-folder';
+import { EXPECTED_ENCODING, isEncoding } from '../../util/files/decode-text';
 import type { PromptFunction } from '../prompts/prompt-functions';
 import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
@@ -35,6 +36,8 @@ export interface WorkspaceOptions<Input = unknown> {
   readonly rights?: Pick<ToolRights<{ command: string }>, 'approval' | 'allowWritesAfterUntrusted'>;
   /** Time after which a command is stopped, up to one hour. It also applies to `setup`. Default 2 minutes. */
   readonly timeLimit?: Duration;
+  /** Encoding of the files that are not UTF-8, such as `windows-1252`. Default: the file tools refuse such files. */
+  readonly encoding?: string;
 }
 
 /** True is short for `{}`, and a function for `{ from }`. */
@@ -51,6 +54,7 @@ export interface WorkspaceSettings {
   readonly network: boolean | 'setup';
   readonly rights: ToolRights;
   readonly timeLimit: number;
+  readonly encoding: string | undefined;
 }
 
 export const SHELL_TOOL = 'bash';
@@ -63,6 +67,7 @@ const FIELDS = [
   'network',
   'rights',
   'timeLimit',
+  'encoding',
 ] satisfies (keyof WorkspaceOptions)[];
 const MINUTE = 60_000;
 
@@ -82,6 +87,7 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
     network = false,
     rights = {},
     timeLimit = 2 * MINUTE,
+    encoding,
   } = options as WorkspaceOptions;
   const check = (field: string, holds: boolean, expected: string): void => {
     if (!holds) throw invalid(agent, `workspace.${field}`, expected, options[field]);
@@ -98,6 +104,7 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
   );
   check('network', network !== 'setup' || setup !== undefined, 'false, because there is no `setup`');
   check('timeLimit', limit > 0 && limit <= 60 * MINUTE, "a duration of up to one hour, such as '5m'");
+  check('encoding', encoding === undefined || isEncoding(encoding), EXPECTED_ENCODING);
   check('rights', isRecord(rights), 'an object');
   const known = network === true ? ['approval', 'allowWritesAfterUntrusted'] : ['approval'];
   refuseUnknown(agent, 'workspace.rights', rights, known);
@@ -113,7 +120,7 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
   // A rule makes the tool ask after untrusted text. Without one, it would be refused after its own first result.
   const own: ToolRights =
     network === true ? { effect: 'write', repeatable: true, approval: NEVER_ASK } : { effect: 'read' };
-  return { from, sandbox, setup, network, rights: { ...own, ...(rights as ToolRights) }, timeLimit: limit };
+  return { from, sandbox, setup, network, rights: { ...own, ...(rights as ToolRights) }, timeLimit: limit, encoding };
 }
 
 /** Returns the time in ms that one call of `bash` may take: a restore, `setup` and the command. */

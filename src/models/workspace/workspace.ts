@@ -44,7 +44,7 @@ export class Workspace implements ToolWorkspace {
   private lastMerge: Promise<unknown> = Promise.resolve();
 
   private constructor(
-    settings: WorkspaceSettings,
+    private readonly settings: WorkspaceSettings,
     private readonly context: AgentContext,
     public version: StoredFolder,
   ) {
@@ -149,7 +149,7 @@ export class Workspace implements ToolWorkspace {
   private async runTool(run: VersionTool['run'], input: unknown): Promise<WorkspaceResult> {
     const before = await this.openCurrent();
     try {
-      const { text, version } = await run(input as never, before);
+      const { text, version } = await run(input as never, before, this.settings.encoding);
       this.opened = version;
       return { output: text, workspace: version === before ? this.version : version.reference };
     } catch (error) {

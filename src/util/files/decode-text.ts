@@ -4,7 +4,7 @@
  *
  * 1. A byte-order mark.
  * 2. The encoding that the user or a content type states.
- * 3. UTF-8. If the bytes are not UTF-8, the encoding that an HTML or XML document declares.
+ * 3. UTF-8. If the bytes are not UTF-8, the encoding that an HTML or XML document declares, or that of its folder.
  *
  * A declaration comes last, because programs keep it when they save a document as UTF-8.
  */
@@ -16,6 +16,8 @@ import { type FailureType, fieldError } from '../../core/errors/failures';
 export interface DecodeOptions {
   /** The encoding that the user states. */
   readonly encoding?: string | undefined;
+  /** The encoding that the user states for a folder. Its files may differ, so those in UTF-8 stay UTF-8. */
+  readonly folderEncoding?: string | undefined;
   /** A content type, which may state a `charset`. */
   readonly contentType?: string | undefined;
   /** True if a size limit has cut the bytes. An incomplete last character is then dropped. */
@@ -42,6 +44,7 @@ export interface Undecodable {
 }
 
 export const UTF_8 = 'UTF-8';
+export const EXPECTED_ENCODING = 'an encoding such as windows-1252, shift_jis or utf-16le';
 /** Number of first bytes that show a file's declaration, and whether it is binary. */
 export const START_BYTES = 8192;
 export const CHARACTER_MAXIMUM_BYTES = 4;
@@ -63,8 +66,11 @@ export function decodeBytes(content: Uint8Array, options: DecodeOptions = {}): D
   const { start = bytes.subarray(0, START_BYTES), contentType = '' } = options;
   const stated = findStatedEncoding(start, options.encoding ?? findCharset(contentType));
   const decoded = decodeAs(stated ?? UTF_8, bytes, start, options);
-  const declared = stated === undefined && decoded.kind === 'invalid' && findDeclaredEncoding(start);
-  return declared ? decodeAs(declared, bytes, start, options) : decoded;
+  if (stated !== undefined || decoded.kind === 'text') return decoded;
+  const declared = decoded.kind === 'invalid' ? findDeclaredEncoding(start) : undefined;
+  if (declared !== undefined) return decodeAs(declared, bytes, start, options);
+  const encoding = resolveLabel(options.folderEncoding);
+  return encoding === undefined ? decoded : decodeAs(encoding, bytes, start, { ...options, encoding });
 }
 
 /** Returns the encoding of a file's byte-order mark, or otherwise the one that `label` names. */
@@ -77,10 +83,13 @@ export function findStatedEncoding(start: Buffer, label?: string): string | unde
 
 /** Throws an error of `type` unless the option `what` is absent, or names an encoding that Cadre supports. */
 export function checkEncoding(type: FailureType, what: string, label: unknown): void {
-  if (label === undefined) return;
+  if (label !== undefined && !isEncoding(label)) throw fieldError(type, what, EXPECTED_ENCODING, label);
+}
+
+/** Returns true if `label` names an encoding that Cadre supports. */
+export function isEncoding(label: unknown): boolean {
   const encoding = typeof label === 'string' ? resolveLabel(label) : undefined;
-  if (encoding === undefined || !isSupported(encoding))
-    throw fieldError(type, what, 'an encoding such as windows-1252, shift_jis or utf-16le', label);
+  return encoding !== undefined && isSupported(encoding);
 }
 
 /** Returns the bytes of `text`, or its first character that the encoding lacks. */

@@ -1,16 +1,18 @@
 import { FILE_TOOLS, type VersionTool } from '../../../src/models/workspace/file-tools';
+import { readWorkspace } from '../../../src/models/workspace/options';
 import { findFile } from '../../../src/storage/folder/open-folder';
 import { FolderVersion } from '../../../src/storage/folder/version';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 
 /** Runs a tool on a workspace whose only file has `content`. */
-async function use(tool: string, content: Buffer | string, input: object = {}) {
+async function use(tool: string, content: Buffer | string, input: object = {}, encoding?: string) {
   const before = await FolderVersion.create(new MemoryArtifacts(), [
     { path: 'a', kind: 'file', content: Buffer.from(content) },
   ]);
   const { text, version } = await (FILE_TOOLS[tool] as VersionTool).run(
     { path: 'a', ...input } as never,
     before,
+    encoding,
   );
   return { text, content: Buffer.from(await version.read(findFile(version, 'a'))) };
 }
@@ -63,6 +65,29 @@ test('a file that cannot be decoded is neither read nor changed, and each tool s
       /^a is not valid UTF-8 in line 2.* save it as UTF-8$/,
     );
   expect((await use('search_files', content, { text: 'price' })).text).toContain('they are not UTF-8: a');
+});
+
+describe('a workspace with `encoding`', () => {
+  test.each<readonly [string, string, (text: string) => Buffer]>([
+    ['that encoding', 'windows-1252', latin1],
+    ['UTF-8', 'windows-1252', (text) => Buffer.from(text)],
+    ['UTF-16 without a mark', 'utf-16le', (text) => Buffer.from(text, 'utf16le')],
+  ])('reads, searches and changes a file in %s', async (_name, encoding, encode) => {
+    const [before, after] = [encode('Crème: 4\r\n'), encode('Crème: Käse\r\n')];
+    expect((await use('read_file', before, {}, encoding)).text).toContain('Crème: 4');
+    expect((await use('search_files', before, { text: 'crème' }, encoding)).text).toBe('a:1: Crème: 4');
+    expect((await use('edit_file', before, { old: '4', new: 'Käse' }, encoding)).content).toEqual(after);
+    expect((await use('write_file', before, { content: 'Crème: Käse\n' }, encoding)).content).toEqual(after);
+  });
+
+  test('refuses a file that mixes it with UTF-8', async () => {
+    const mixed = Buffer.concat([latin1('Crème\n'), Buffer.from('Käse\n')]);
+    await expect(use('read_file', mixed, {}, 'windows-1252')).rejects.toThrow('is UTF-8 in line 2');
+  });
+
+  test('refuses an unknown encoding', () => {
+    expect(() => readWorkspace('a', { encoding: 'ansi' }, [])).toThrow(/workspace\.encoding.*windows-1252/);
+  });
 });
 
 test.each([
