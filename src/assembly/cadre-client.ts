@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { CadreError, inputInvalid, isCadreError } from '../core/errors/failures';
+import { checkEncoding } from '../util/files/decode-text';
 import {
   BUILT_IN_WORKFLOWS,
   DEFAULT_CADRE,
@@ -313,6 +314,7 @@ export class CadreClient {
     const input = parseTaskInput(
       named ? { goal: makeGoal(task, stored), generatedGoal: true, task, input: stored } : stored,
     );
+    checkEncoding('InputInvalid', '`encoding`', input.encoding);
     if (input.task !== undefined || input.plan !== undefined)
       warnOfIgnored(
         'client.start',

@@ -78,6 +78,7 @@ describe('an invalid command exits with 2 before anything starts:', () => {
     test.each<[string, string[], RegExp]>([
       ['an empty goal', ['run', ' '], /goal is empty/],
       ['documents without a question', ['run', '--docs', '.'], /There is no question/],
+      ['an unknown encoding', ['run', 'q', '--docs', '.', '--encoding', 'ansi'], /--encoding.*windows-1252/],
       ['a missing folder', ['run', 'q', '--docs', 'nowhere'], /There is no folder/],
       ['a folder with a name that is too long', ['run', 'q', '--docs', 'x'.repeat(5000)], /✗/],
       ['a file that is not a document', ['run', 'q', '--docs', 'script.js'], /got the file .*script\.js/],

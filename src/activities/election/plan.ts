@@ -83,7 +83,7 @@ function makePlannerRole({ agents }: Roster, dependencies: LeaderDependencies): 
 
 /** Returns a plan that is not checked yet, and its author. */
 async function makePlan(
-  { goal, docs, plan }: PlanRequest,
+  { goal, docs, encoding, plan }: PlanRequest,
   leaderAgents: LeaderAgents,
   dependencies: LeaderDependencies,
 ): Promise<{ output: unknown; by: string }> {
@@ -92,7 +92,7 @@ async function makePlan(
     const roster = await leaderAgents.readRoster();
     warnOfMissingInputs(roster, dependencies.agents);
     const role = makePlannerRole(roster, dependencies);
-    return leaderAgents.ask('planner', { goal, ...omitUndefined({ docs }), roster }, role);
+    return leaderAgents.ask('planner', { goal, ...omitUndefined({ docs, encoding }), roster }, role);
   }
   return { output: planWithoutPlanner(goal, candidatesOf(rosterAgents(dependencies.agents))), by: 'leader' };
 }

@@ -34,6 +34,7 @@ import {
   scopeOfFlags,
   takeScopeFlags,
 } from '../../cli-kit/options/scope-flags';
+import { DOCS_ENCODING_OPTION, takeEncoding } from '../task/take-encoding';
 import { PACKAGE } from '../../util/package-folders';
 
 interface RunFlags extends CommonFlags, StartFlags {
@@ -87,10 +88,11 @@ export function runCommand(program: Command, execute: Execute): void {
       .option('--detach', 'start the task, print its id, and do not wait')
       .option('--no-worker', 'start no worker here, and use those that run elsewhere')
       .option('--reports <folder>', 'folder for the report', 'reports')
-      // Commander must not parse these two, because a task may have fields with their names.
+      // Commander must not parse these, because a task may have fields with their names.
       .configureHelp({
         visibleOptions: (command) => [
           ...new Help().visibleOptions(command),
+          new Option(...DOCS_ENCODING_OPTION),
           new Option(...CONTEXT_OPTION),
           new Option(...TENANT_OPTION),
         ],
@@ -109,7 +111,7 @@ async function run(args: readonly string[], flags: RunFlags, output: Output): Pr
   const task = config.tasks?.find(({ name }) => name === goal);
   const start =
     task === undefined
-      ? await goalStart(goal, fields, flags, config)
+      ? await goalStart(scope.rest, flags, config)
       : await namedStart(task, fields, flags, config);
   return withTeam(
     flags,
@@ -132,12 +134,11 @@ async function openWorkbench(session: Session): Promise<PageServer> {
  * Prepares a task for a goal, which accepts no fields. If there are fields, the name of a task may be
  * misspelled.
  */
-async function goalStart(
-  goal: string | undefined,
-  fields: readonly string[],
-  flags: RunFlags,
-  config: LoadedConfig,
-): Promise<TaskStart> {
+async function goalStart(args: readonly string[], flags: RunFlags, config: LoadedConfig): Promise<TaskStart> {
+  // Without documents, `--encoding` may be a field of a misspelled task.
+  const { encoding, rest } =
+    flags.docs === undefined ? { encoding: undefined, rest: args } : takeEncoding(args);
+  const [goal, ...fields] = rest;
   if (flags.plan === undefined && !goal?.startsWith('--')) checkGoalAllowed(config, goal);
   const given = [
     ...(goal?.startsWith('--') ? [goal] : []),
@@ -153,7 +154,7 @@ async function goalStart(
     const why = goal === excess ? '' : `: ${shownJson(goal)} is not the name of a task (tasks: ${known})`;
     throw new CadreError('InputInvalid', `cadre run got ${what}${why}`);
   }
-  const input = taskInput(goal, flags);
+  const input = taskInput(goal, flags, omitUndefined({ encoding }));
   if (flags.worker) await checkPlanner(config, input);
   if (
     flags.worker &&
@@ -209,7 +210,7 @@ function withUsage(error: unknown, task: Task, given: unknown): unknown {
 function taskInput(
   goal: string | undefined,
   flags: RunFlags,
-  named: Pick<TaskInput, 'generatedGoal' | 'task' | 'input'> = {},
+  more: Pick<TaskInput, 'encoding' | 'generatedGoal' | 'task' | 'input'> = {},
 ): TaskInput {
   const plan = flags.plan === undefined ? undefined : readPlan(flags.plan);
   if (goal === undefined && flags.docs !== undefined) {
@@ -224,7 +225,7 @@ function taskInput(
   return parseTaskInput({
     goal: goal ?? EXAMPLE_GOAL,
     ...omitUndefined({ docs, plan }),
-    ...named,
+    ...more,
   });
 }
 

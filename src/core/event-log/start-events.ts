@@ -27,7 +27,7 @@ export function startEvents(
   const { root, at } = own?.firstRun ?? { root: runRoot, at: runStart };
   const fields = isRecord(input) ? input : {};
   const given: Record<string, unknown> = { ...fields, ...own };
-  const { goal, name, docs } = given;
+  const { goal, name, docs, encoding } = given;
   const options = readStartOptions(given);
   const title = goal ?? name;
   const budget = makeStartBudget(own ?? given, root, at);
@@ -43,6 +43,7 @@ export function startEvents(
     goal: typeof title === 'string' ? title : '',
     ...(given['generatedGoal'] === true ? { generatedGoal: true } : {}),
     ...(typeof docs === 'string' ? { docs } : {}),
+    ...(typeof docs === 'string' && typeof encoding === 'string' && { encoding }),
     ...omitUndefined({ options, deadline, budget }),
     ...startScope(own ?? given),
     ...(typeof untrusted === 'string' && { untrusted }),

@@ -20,6 +20,8 @@ export interface TaskInput extends GivenSagaOptions, TaskScope {
    * Folder of documents to work on: an absolute path, or a path relative to the worker's working directory.
    */
   readonly docs?: string;
+  /** Encoding of the documents in `docs` that are not UTF-8, such as `windows-1252`. Default: they are skipped. */
+  readonly encoding?: string;
   /** A plan to run unchanged. Default: the task `task` or the `planner` agent makes the plan. */
   readonly plan?: Plan;
   /** Name of a task in the configuration. The task makes the plan from `input`. */
@@ -52,6 +54,7 @@ const FIELDS = [
   'unwinding',
   'timeLimit',
   'lock',
+  'encoding',
   'generatedGoal',
 ] satisfies (keyof TaskInput)[];
 
@@ -72,7 +75,7 @@ export function parseTaskInput(candidate: unknown): TaskInput {
     if (!(FIELDS as string[]).includes(field))
       throw inputInvalid(`\`${field}\``, `left out (the fields are ${FIELDS.join(', ')})`, candidate[field]);
   }
-  const { goal, docs, plan, task, input, budget, parent } = candidate;
+  const { goal, docs, encoding, plan, task, input, budget, parent } = candidate;
   if (typeof goal !== 'string') throw inputInvalid('`goal`', 'a text', goal);
   if (goal.trim() === '') throw new CadreError('GoalEmpty', 'The goal is empty');
   const goalBytes = utf8Bytes(goal);
@@ -84,6 +87,8 @@ export function parseTaskInput(candidate: unknown): TaskInput {
   }
   if (docs !== undefined && (typeof docs !== 'string' || docs === ''))
     throw inputInvalid('`docs`', "a folder's path", docs);
+  if (encoding !== undefined && (typeof encoding !== 'string' || docs === undefined))
+    throw inputInvalid('`encoding`', 'the name of an encoding, used together with `docs`', encoding);
   if (task !== undefined) validName('task', task);
   if (plan !== undefined && task !== undefined)
     throw inputInvalid('`plan`', 'left out, since `task` makes the plan', plan);
@@ -95,7 +100,7 @@ export function parseTaskInput(candidate: unknown): TaskInput {
   return {
     goal,
     ...readGeneratedGoal(candidate),
-    ...omitUndefined({ unwinding, timeLimit, lock, docs }),
+    ...omitUndefined({ unwinding, timeLimit, lock, docs, encoding }),
     ...(plan === undefined ? {} : { plan: validatePlan(plan, undefined) }),
     ...(task === undefined ? {} : { task: task as string }),
     ...omitUndefined({ input }),

@@ -85,7 +85,8 @@ export const FILE_TOOLS: Readonly<Record<string, VersionTool>> = {
     async run({ path, content }, version, folderEncoding) {
       const found = await findPath(version, path);
       const old =
-        version.entries.has(found) && requireText(path, await version.read(findFile(version, found)), folderEncoding);
+        version.entries.has(found) &&
+        requireText(path, await version.read(findFile(version, found)), folderEncoding);
       const written = old ? rewriteText(old, content, folderEncoding) : Buffer.from(content);
       return {
         version: await writeFile(version, found, written),

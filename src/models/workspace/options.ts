@@ -120,7 +120,15 @@ export function readWorkspace(agent: string, given: unknown, tools: readonly str
   // A rule makes the tool ask after untrusted text. Without one, it would be refused after its own first result.
   const own: ToolRights =
     network === true ? { effect: 'write', repeatable: true, approval: NEVER_ASK } : { effect: 'read' };
-  return { from, sandbox, setup, network, rights: { ...own, ...(rights as ToolRights) }, timeLimit: limit, encoding };
+  return {
+    from,
+    sandbox,
+    setup,
+    network,
+    rights: { ...own, ...(rights as ToolRights) },
+    timeLimit: limit,
+    encoding,
+  };
 }
 
 /** Returns the time in ms that one call of `bash` may take: a restore, `setup` and the command. */

@@ -124,7 +124,7 @@ describe('a report', () => {
         '- `binary.md`: is not text',
         '- `empty.md`: is empty',
         '- `heading.md`: contains no sentence that can be cited',
-        '- `old.txt`: is not valid UTF-8 in line 1: save it as UTF-8',
+        '- `old.txt`: is not valid UTF-8 in line 1: save it as UTF-8, or state its encoding with --encoding',
         '- `out.md`: is a link that leads out of the folder',
         '- Not a supported format yet: `2 .odt, 1 .xlsx`',
       ],

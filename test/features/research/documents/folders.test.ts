@@ -123,7 +123,7 @@ describe('parseDocument', () => {
     [
       'a legacy encoding',
       Buffer.from('# Hours\nA caf\xe9 opens.', 'latin1'),
-      'is not valid UTF-8 in line 2: save it as UTF-8',
+      'is not valid UTF-8 in line 2: save it as UTF-8, or state its encoding with --encoding',
     ],
     ['nothing', '', 'is empty'],
   ])('skips %s', async (_, content, problem) => {

@@ -131,6 +131,15 @@ describe('the planner with a model', () => {
     expect(prompt).not.toContain('embedded-writer');
   });
 
+  it('passes the encoding to the steps that read documents', async () => {
+    const planner = team.get('planner') as AnyAgent;
+    const input = { goal: QUESTION, docs: HANDBOOK, encoding: 'latin1', roster };
+    const { steps } = (await planner.act(input, fakeAgentContext())) as Plan;
+    const readers = steps.filter(({ agent }) => agent !== 'analysis');
+    expect(readers.map(({ agent }) => agent)).toEqual(expect.arrayContaining(['research', 'writer']));
+    for (const step of readers) expect(step.input).toMatchObject({ encoding: 'latin1' });
+  });
+
   it('makes the same request in a retry, whatever the load is then', async () => {
     const planner = team.get('planner') as AnyAgent;
     const journal: unknown[] = [];

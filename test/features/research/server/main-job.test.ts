@@ -71,11 +71,28 @@ describe('with a folder of several formats', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function ask(goal: string, docs: string): Promise<string> {
-    const task = await cadre.client.start({ goal, docs });
+  async function ask(goal: string, docs: string, more: { encoding?: string } = {}): Promise<string> {
+    const task = await cadre.client.start({ goal, docs, ...more });
     const { writer } = (await task.result()) as { writer: { report: string } };
     return writer.report;
   }
+
+  test('`encoding` applies to the documents that are not UTF-8, also after a task has skipped them', async () => {
+    const docs = mkdtempSync(join(folder, 'docs-'));
+    const [cafe, ferry] = [
+      'The café opens at nine in the morning.',
+      'The ferry to Köln leaves at ten daily.',
+    ];
+    writeFileSync(join(docs, 'cafe.txt'), cafe, 'latin1');
+    writeFileSync(join(docs, 'ferry.txt'), ferry);
+    const goal = 'When does the café open, and when does the ferry leave?';
+    expect(await ask(goal, docs)).toContain('`cafe.txt`: is not valid UTF-8 in line 1');
+    const report = await ask(goal, docs, { encoding: 'windows-1252' });
+    expect(report).toContain(`- ${cafe} \`cafe.txt#L1\``);
+    expect(report).toContain(`- ${ferry} \`ferry.txt#L1\``);
+    expect(report).not.toContain('## Notes');
+    await expect(ask(goal, docs, { encoding: 'ansi' })).rejects.toMatchObject({ type: 'InputInvalid' });
+  });
 
   test('a report cites a PDF by page and a DOCX file by paragraph, and names unreadable files', async () => {
     const docs = mkdtempSync(join(folder, 'docs-'));

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { CadreError } from '../../../../core/errors/failures';
 import { TIME_EXPECTED } from '../../../../core/event-log/decision';
-import type { Json } from '../../../../core/values/json';
+import { type Json, isRecord } from '../../../../core/values/json';
 import { EMBEDDED_PREFIX } from '../../../../core/naming/names';
 import type { Plan, Step } from '../../../../core/task/plan';
 import type { Roster, RosterEntry } from '../../../../core/attempt/policy';
@@ -15,12 +15,14 @@ import { indexFolder } from './index-folder';
 import { planWithoutPlanner } from '../../../../activities/election/without-planner';
 import { person } from '../../../../activities/questions/person';
 import { research } from './research';
+import { encodingSchema } from './schemas';
 import { writer } from './writer';
 
 /** Input of {@link planner}. */
 export const plannerInput = z.object({
   goal: z.string(),
   docs: z.string().optional(),
+  encoding: encodingSchema,
   roster: z.custom<Roster>((value) => typeof value === 'object' && value !== null),
 });
 
@@ -35,13 +37,14 @@ export const planner = defineAgent({
   input: plannerInput,
   output: z.custom<Plan>((value) => typeof value === 'object' && value !== null),
   policy: { startToClose: '5 minutes', retry: { maximumAttempts: 3 } },
-  async act({ goal, docs, roster }, context) {
+  async act({ goal, docs, encoding, roster }, context) {
     if (docs === undefined) {
       const own = ownAgents(roster.agents);
       if (own.length > 0) return planWithoutPlanner(goal, own);
       throw new CadreError('DocumentsUnreadable', 'The task has no documents: set `docs` to a folder');
     }
-    return planFor(goal, docs, await surveyFor(goal, docs, context));
+    const survey = await surveyFor(goal, docs, encoding, context);
+    return withEncoding(planFor(goal, docs, survey), encoding);
   },
 });
 
@@ -66,11 +69,12 @@ export function ownAgents<Agent extends Pick<RosterEntry, 'name' | 'description'
 export async function surveyFor(
   goal: string,
   docs: string,
+  encoding: string | undefined,
   { signal, decide }: AgentContext,
 ): Promise<Survey> {
   const found = await runInWorkerThread(
     'survey',
-    { question: goal, docs, index: indexFolder(), atOnce: countWorkerThreads() },
+    { question: goal, docs, encoding, index: indexFolder(), atOnce: countWorkerThreads() },
     signal,
   );
   if (found.kind === 'refused') throw new CadreError('DocumentsUnreadable', found.message);
@@ -103,6 +107,16 @@ const REPORTED_SECONDS = 5;
 
 function durationOf(seconds: number): string {
   return seconds < 90 ? `${Math.ceil(seconds / 5) * 5} s` : countOf(Math.ceil(seconds / 60), 'minute');
+}
+
+/** Passes the encoding of the documents to the steps that read them. */
+export function withEncoding(plan: Plan, encoding: string | undefined): Plan {
+  if (encoding === undefined) return plan;
+  const steps = plan.steps.map((step): Step => {
+    const reads = step.agent === research.name || step.agent === writer.name;
+    return reads && isRecord(step.input) ? { ...step, input: { ...step.input, encoding } } : step;
+  });
+  return { ...plan, steps };
 }
 
 /** Returns a plan with several researchers in parallel, one analysis and one report. */

@@ -7,12 +7,20 @@ import { runInWorkerThread } from '../worker-thread-pool';
 import type { FindPassagesResult, PassageRequest, ShardFindings } from '../worker-threads/find-passages';
 import { countOf } from '../../../../core/text/count-of';
 import { indexFolder } from './index-folder';
-import { docsSchema, questionSchema, shardFindingsSchema, shardSchema, statisticsSchema } from './schemas';
+import {
+  docsSchema,
+  encodingSchema,
+  questionSchema,
+  shardFindingsSchema,
+  shardSchema,
+  statisticsSchema,
+} from './schemas';
 
 /** Input of {@link research}. */
 export const researchInput = z.object({
   question: questionSchema,
   docs: docsSchema,
+  encoding: encodingSchema,
   shard: shardSchema.default({ index: 0, of: 1 }),
   statistics: statisticsSchema.optional(),
   searches: z

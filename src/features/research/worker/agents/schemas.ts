@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { EXPECTED_ENCODING, isEncoding } from '../../../../util/files/decode-text';
 import type { Shard } from '../documents/shards';
 import type { Analysis } from '../worker-threads/analyse';
 import type { ShardFindings } from '../worker-threads/find-passages';
@@ -10,6 +11,7 @@ import type { ShardFindings } from '../worker-threads/find-passages';
 
 export const questionSchema = z.string().trim().min(1);
 export const docsSchema = z.string().min(1);
+export const encodingSchema = z.string().refine(isEncoding, `Expected ${EXPECTED_ENCODING}`).optional();
 
 const note = z.object({ file: z.string(), problem: z.string() });
 /** Line number. PDF files use page numbers, and DOCX files paragraph numbers. */

@@ -6,10 +6,15 @@ import { runInWorkerThread } from '../worker-thread-pool';
 import { countOf } from '../../../../core/text/count-of';
 import { indexFolder } from './index-folder';
 import { type ModelReport, composeReport } from './report';
-import { analysisSchema, docsSchema, questionSchema, reportSchema } from './schemas';
+import { analysisSchema, docsSchema, encodingSchema, questionSchema, reportSchema } from './schemas';
 
 /** Input of {@link writer}. */
-export const writerInput = z.object({ question: questionSchema, docs: docsSchema, analysis: analysisSchema });
+export const writerInput = z.object({
+  question: questionSchema,
+  docs: docsSchema,
+  encoding: encodingSchema,
+  analysis: analysisSchema,
+});
 
 /** Writes a report of quoted sentences with their locations, and checks each quote against its source. */
 export const writer = defineAgent({
@@ -27,7 +32,7 @@ export const writer = defineAgent({
  * model. `notes` are added to the notes of the report.
  */
 export async function writeCheckedReport(
-  { question, docs, analysis }: z.output<typeof writerInput>,
+  { question, docs, encoding, analysis }: z.output<typeof writerInput>,
   { signal, decide }: AgentContext,
   written?: ModelReport,
   notes: readonly string[] = [],
@@ -35,7 +40,7 @@ export async function writeCheckedReport(
   const draft = composeReport(question, analysis, [], written, notes);
   const unconfirmed = await runInWorkerThread(
     'checkCitations',
-    { docs, citations: draft.cited, index: indexFolder() },
+    { docs, encoding, citations: draft.cited, index: indexFolder() },
     signal,
   );
   const { report, cited } = composeReport(question, analysis, unconfirmed, written, notes);

@@ -18,12 +18,13 @@ export class IndexedFolder {
 
   /**
    * `folder` must be a real path. Without `cache`, all documents are parsed. `now` returns the time in ms
-   * since 1970.
+   * since 1970. `encoding`: that of the documents that are not UTF-8.
    */
   constructor(
     private readonly folder: string,
     private readonly cache?: IndexCache,
     private readonly now: () => number = Date.now,
+    private readonly encoding?: string,
   ) {}
 
   /** Reads a document. Never rejects because of the file or its content. */
@@ -36,7 +37,7 @@ export class IndexedFolder {
     const content = readContent(path, format.maximumBytes, this.now);
     if (content.kind === 'unreadable') return { kind: 'skipped', problem: content.problem };
     const { bytes, fingerprint } = content;
-    const key = this.cache === undefined ? '' : keyOf(file, bytes);
+    const key = this.cache === undefined ? '' : `${digest(bytes)} ${this.versionOf(file)}`;
     const found = this.entry(key) ?? (await this.index(key, file, bytes));
     if (fingerprint !== undefined && !isTemporary(found)) this.cache?.locate({ path, fingerprint, key });
     return found;
@@ -47,7 +48,7 @@ export class IndexedFolder {
     const fingerprint = this.cache === undefined ? undefined : fingerprintOf(path);
     if (fingerprint === undefined) return undefined;
     const key = this.cache?.keyAt(path, fingerprint);
-    return key?.endsWith(versionOf(file)) === true ? this.entry(key) : undefined;
+    return key?.endsWith(this.versionOf(file)) === true ? this.entry(key) : undefined;
   }
 
   private entry(key: string): Indexed | undefined {
@@ -57,23 +58,19 @@ export class IndexedFolder {
 
   private async index(key: string, file: string, bytes: Buffer): Promise<Indexed> {
     this.parsed++;
-    const indexed = indexDocument(await parseDocument(file, bytes));
+    const indexed = indexDocument(await parseDocument(file, bytes, this.encoding));
     if (!isTemporary(indexed)) this.cache?.put(key, encodeIndexed(key, indexed));
     return indexed;
+  }
+
+  /** Returns all that decides how content is read: the file's extension, the encoding and the version of the code. */
+  private versionOf(file: string): string {
+    return `${extensionOf(file)} ${this.encoding ?? ''} ${codeVersion().slice(0, 16)}`;
   }
 }
 
 function isTemporary(indexed: Indexed): boolean {
   return indexed.kind === 'skipped' && indexed.passing === true;
-}
-
-function keyOf(file: string, bytes: Buffer): string {
-  return `${digest(bytes)} ${versionOf(file)}`;
-}
-
-/** Returns the file's extension, which selects the parser, and the version of the code. */
-function versionOf(file: string): string {
-  return `${extensionOf(file)} ${codeVersion().slice(0, 16)}`;
 }
 
 const FILE = 'documents.db';

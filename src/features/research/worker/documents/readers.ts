@@ -10,7 +10,7 @@ import { readPlainText } from './plain-text';
 /** A supported document format. */
 export interface Format {
   /** Converts the content of a file to blocks. Must not throw for any content. */
-  readonly read: (bytes: Buffer) => ReadDocument | Promise<ReadDocument>;
+  readonly read: (bytes: Buffer, encoding?: string) => ReadDocument | Promise<ReadDocument>;
   /** Maximum size. Larger files are skipped. */
   readonly maximumBytes: number;
   /** Parsing time relative to Markdown of the same size. */
@@ -35,22 +35,27 @@ const FORMATS: Readonly<Record<string, Format>> = {
   docx: { read: readDocx, maximumBytes: 32 * MEGABYTE, effort: 4 },
 };
 
-/** Parses the content of a document. The extension of `file` selects the parser. */
-export async function parseDocument(file: string, bytes: Buffer): Promise<ReadDocument> {
+/** Parses the content of a document. The extension of `file` selects the parser. `encoding`: that of its folder. */
+export async function parseDocument(file: string, bytes: Buffer, encoding?: string): Promise<ReadDocument> {
   const format = formatOf(file);
   if (format === undefined) return { kind: 'skipped', problem: 'not a supported format' };
   if (bytes.byteLength === 0) return { kind: 'skipped', problem: 'is empty' };
-  return format.read(bytes);
+  return format.read(bytes, encoding);
 }
 
 function text(reader: (text: string) => Block[]): Format {
-  return { read: (bytes) => readText(bytes, reader), maximumBytes: 8 * MEGABYTE, effort: 1 };
+  return {
+    read: (bytes, encoding) => readText(bytes, reader, encoding),
+    maximumBytes: 8 * MEGABYTE,
+    effort: 1,
+  };
 }
 
-function readText(bytes: Buffer, reader: (text: string) => Block[]): ReadDocument {
-  const decoded = decodeText(bytes);
+function readText(bytes: Buffer, reader: (text: string) => Block[], folderEncoding?: string): ReadDocument {
+  const decoded = decodeText(bytes, { folderEncoding });
   if (decoded.kind === 'text') return { kind: 'read', blocks: reader(decoded.text) };
-  const remedy = decoded.kind === 'invalid' ? ': save it as UTF-8' : '';
+  const remedy =
+    decoded.kind === 'invalid' ? ': save it as UTF-8, or state its encoding with --encoding' : '';
   return { kind: 'skipped', problem: decoded.problem + remedy };
 }
 

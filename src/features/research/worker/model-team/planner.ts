@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { planFor, planner, plannerInput, surveyFor } from '../agents/planner';
+import { planFor, planner, plannerInput, surveyFor, withEncoding } from '../agents/planner';
 import type { AgentContext } from '../../../../activities/agent-context';
 import { defineAgent } from '../../../../activities/define-agent';
 import type { Survey } from '../worker-threads/survey';
@@ -25,8 +25,8 @@ export function modelPlanner(model: string, fallback: string, hidden: readonly s
     output: planner.output,
     skills: planner.skills,
     policy: modelPolicy(model, { onOpen: { fallback } }),
-    async act({ goal, docs, roster }, context) {
-      const { ready, example, decisions } = await planningData(goal, docs, context);
+    async act({ goal, docs, encoding, roster }, context) {
+      const { ready, example, decisions } = await planningData(goal, docs, encoding, context);
       const agents = roster.agents.filter(({ name }) => !hidden.includes(name));
       const names = new Set(agents.map(({ name }) => name));
       // The load changes all the time. It is recorded, so that a retry sends the same prompt and does not pay
@@ -47,7 +47,7 @@ export function modelPlanner(model: string, fallback: string, hidden: readonly s
         check: (plan) => problemsOf(plan, ready, names),
       });
       for (const decision of decisions) context.decide(decision);
-      return expanded(said, ready) as Plan;
+      return withEncoding(expanded(said, ready) as Plan, encoding);
     },
   });
 }
@@ -72,11 +72,15 @@ interface PlanningData {
 async function planningData(
   goal: string,
   docs: string | undefined,
+  encoding: string | undefined,
   context: AgentContext,
 ): Promise<PlanningData> {
   if (docs === undefined) return { ready: new Map(), decisions: [] };
   const decisions: Decision[] = [];
-  const survey = await surveyFor(goal, docs, { ...context, decide: (one) => void decisions.push(one) });
+  const survey = await surveyFor(goal, docs, encoding, {
+    ...context,
+    decide: (one) => void decisions.push(one),
+  });
   return { ready: readyOf(docs, survey), example: exampleOf(goal, survey), decisions };
 }
 

@@ -16,11 +16,13 @@ export interface Citation {
  */
 export async function checkCitations(request: {
   readonly docs: string;
+  readonly encoding?: string | undefined;
   readonly citations: readonly Citation[];
   /** Folder of the index. Default: no index is used. */
   readonly index?: string | undefined;
 }): Promise<Citation[]> {
-  const folder = new IndexedFolder(rootOf(request.docs), await indexIn(request.index));
+  const index = await indexIn(request.index);
+  const folder = new IndexedFolder(rootOf(request.docs), index, Date.now, request.encoding);
   const sentences = new Map<string, ReadonlySet<string>>();
   for (const file of new Set(request.citations.map((citation) => citation.file)))
     sentences.set(file, await sentencesOf(folder, file));

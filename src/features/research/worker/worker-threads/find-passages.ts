@@ -35,6 +35,7 @@ export type FindPassagesResult =
 export interface PassageRequest {
   readonly question: string;
   readonly docs: string;
+  readonly encoding?: string | undefined;
   readonly shard: Shard;
   /** Statistics for ranking, the same for all shards of a folder. Default: those of a sample of the shard. */
   readonly statistics?: PassageStatistics | undefined;
@@ -63,7 +64,7 @@ async function searchShard(request: PassageRequest, listing: Listing): Promise<S
   const { progress = new Int32Array(2) } = request;
   const question = parseQuestion(request.question);
   const index = await indexIn(request.index);
-  const folder = new IndexedFolder(listing.root, index);
+  const folder = new IndexedFolder(listing.root, index, Date.now, request.encoding);
   const fits = request.statistics?.containing.length === question.concepts.length;
   const statistics =
     (fits ? request.statistics : undefined) ??

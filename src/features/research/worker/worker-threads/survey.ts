@@ -39,6 +39,7 @@ const MEASURED_MINIMUM = 128 * 1024;
 export async function survey(request: {
   readonly question: string;
   readonly docs: string;
+  readonly encoding?: string | undefined;
   readonly index?: string | undefined;
   /** Number of shards that are read concurrently. */
   readonly atOnce: number;
@@ -53,12 +54,12 @@ export async function survey(request: {
 }
 
 async function surveyOf(
-  { question, index: cache, atOnce }: Parameters<typeof survey>[0],
+  { question, index: cache, atOnce, encoding }: Parameters<typeof survey>[0],
   { root, documents, others }: Listing,
 ): Promise<Survey> {
   const index = await indexIn(cache);
   const indexed = Math.min(documents.length, index?.count(root) ?? 0);
-  const folder = new IndexedFolder(root, index);
+  const folder = new IndexedFolder(root, index, Date.now, encoding);
   const { statistics, parsed } = await sampleStatistics(parseQuestion(question), documents, folder);
   index?.flush();
   const measured = parsed.work >= MEASURED_MINIMUM ? parsed.seconds / parsed.work : SECONDS_A_BYTE;
