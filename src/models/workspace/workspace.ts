@@ -11,6 +11,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/definition/agent-fields';
 import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
 import {
   type StoredFolder,
   type WithWorkspace,
@@ -179,9 +180,11 @@ export class Workspace implements ToolWorkspace {
       return describeConflicts(agent, conflicts);
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      const rationale = `The changes of ${agent} were dropped. ${failureInfo(error).message}`;
-      this.context.decide({ type: 'mergeConflict', rationale });
-      return `[${rationale}.]`;
+      throw new CadreError(
+        'MergeConflict',
+        `The changes of ${agent} would be lost. ${failureInfo(error).message}. Let it work on its caller's folder, or return only its \`result\``,
+        { cause: error },
+      );
     }
   }
 }

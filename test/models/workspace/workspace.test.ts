@@ -11,7 +11,7 @@ import {
   storeFolder,
 } from '../../../src';
 import { callTask } from '../../../src/testing';
-import { bash, playing, readTree, storeTree, write } from '../../support/folders';
+import { type Move, bash, playing, readTree, storeTree, write } from '../../support/folders';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { MODEL, artifacts, coder, useStage, withoutRecords } from './stage';
 import { REFUSE_ALL } from '../../support/refuse-all';
@@ -192,37 +192,34 @@ describe('delegates', () => {
       act: (_input, { call }) => call(inner, {}),
     });
     const lead = coder('lead', { from: () => undefined }, { agents: [outer] });
-    const { tree, seen } = await work(
-      lead,
-      {},
-      { lead: [write('x', ''), use('outer')], inner: [write('y', '')] },
-    );
-    expect(tree).toEqual({ x: '' });
-    expect(seen[1]).toContain('descend from another folder');
+    await expect(
+      work(lead, {}, { lead: [write('x', ''), use('outer')], inner: [write('y', '')] }),
+    ).rejects.toThrow(/changes of outer would be lost.*descend from another folder/);
   });
 
-  test('an agent without a workspace hands the files on, and reports the changes that it cannot return', async () => {
-    const [helper, last] = [coder('helper'), coder('last')];
-    const triage = modelAgent({
-      name: 'triage',
-      description: 'triage',
-      model: MODEL,
-      instructions: 'triage',
-      agents: [helper],
-      handoffs: [last],
-    });
-    const { tree } = await work(
-      coder('lead', {}, { handoffs: [triage] }),
-      {},
-      {
+  test('an agent without a workspace hands the files on, and fails if it would lose changes', async () => {
+    function runTriage(move: Move, options: object = {}): ReturnType<typeof work> {
+      const triage = modelAgent({
+        name: 'triage',
+        description: 'triage',
+        model: MODEL,
+        instructions: 'triage',
+        agents: [coder('helper')],
+        handoffs: [coder('last')],
+        ...options,
+      });
+      const moves = {
         lead: [write('x', ''), use('transfer_to_triage')],
         triage: [use('helper'), use('transfer_to_last')],
-        helper: [write('lost', '')],
+        helper: [move],
         last: [write('y', '')],
-      },
-    );
-    expect(tree).toEqual({ x: '', y: '' });
-    expect(model.calls.at(-1)?.request.messages[0]?.text).toContain('The changes of helper were dropped');
+      };
+      return work(coder('lead', {}, { handoffs: [triage] }), {}, moves);
+    }
+    const change = write('z', '');
+    expect((await runTriage(use('list_files'))).tree).toEqual({ x: '', y: '' });
+    await expect(runTriage(change)).rejects.toThrow('Add `workspace: {}` to the agent "triage"');
+    expect((await runTriage(change, { workspace: {} })).tree).toEqual({ x: '', y: '', z: '' });
   });
 
   test.each([
