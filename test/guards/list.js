@@ -13,6 +13,23 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'accept: the old call does not run again after it',
+    file: 'src/activities/delegation/call-matcher.ts',
+    text: 'call?.key === record.firstKey',
+    replacement: 'call?.key === record.id',
+    test: { file: 'test/run/changes.test.ts', title: 'repeats no call if `%s` has added one before it' },
+  },
+  {
+    title: 'stop: the retry of a row starts no aborted call',
+    file: 'src/core/delegation/stop-requests.ts',
+    text: ' && !callStep(state, step)?.call?.spare',
+    replacement: '',
+    test: {
+      file: 'test/run/changes.test.ts',
+      title: 'the retry of a row starts no call whose signal has aborted',
+    },
+  },
+  {
     title: 'accept: it is refused if it would repeat a call',
     file: 'src/activities/delegation/call-pairs.ts',
     text: 'call && replaced.has(call.key)',
