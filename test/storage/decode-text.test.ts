@@ -81,6 +81,12 @@ test.each<[string, Buffer, DecodeOptions, string]>([
   ],
   ['UTF-16 without a mark', utf16(GERMAN), {}, 'It is not text'],
   ['UTF-16 without a mark, and the option', utf16(GERMAN), { encoding: 'utf-16le' }, GERMAN],
+  [
+    'UTF-8, and the option for UTF-16',
+    latin1('name\nAnna\n'),
+    { encoding: 'utf-16le' },
+    'is UTF-8 in line 1',
+  ],
   ['half a character of UTF-16', utf16('\ufeffa\nb\ud83dc'), {}, 'not valid UTF-16LE in line 2'],
   ['an odd end of UTF-16', utf16('\ufeffa\nb').subarray(0, -1), {}, 'not valid UTF-16LE in line 2'],
   [

@@ -131,7 +131,7 @@ function decodeAs(
   if (!isSupported(encoding))
     return { kind: 'invalid', problem: `is in ${encoding}, which is not supported` };
   if (isBinary(decode(start, encoding))) return { kind: 'binary', problem: 'is not text' };
-  const utf8Line = given === undefined ? -1 : findUtf8Line(bytes, encoding, isCut);
+  const utf8Line = given === undefined ? -1 : findUtf8Line(bytes, start, encoding, isCut);
   if (utf8Line !== -1)
     return { kind: 'invalid', problem: `is UTF-8 in line ${firstLine + utf8Line}, not ${encoding}` };
   const decoded = decodeWholeCharacters(bytes, encoding, isCut);
@@ -172,11 +172,16 @@ function findInvalidLine(bytes: Buffer, encoding: string): number {
 }
 
 /**
- * Returns the index of the first line that is UTF-8 although the user states a legacy encoding, or -1. Almost all bytes
+ * Returns the index of the first line that is UTF-8 although the user states another encoding, or -1. Almost all bytes
  * are valid in such an encoding, so the option would garble a file that was saved again as UTF-8.
  */
-function findUtf8Line(bytes: Buffer, encoding: string, isCut: boolean): number {
-  if (encoding.startsWith('UTF-') || isAscii(bytes)) return -1;
+function findUtf8Line(bytes: Buffer, start: Buffer, encoding: string, isCut: boolean): number {
+  if (encoding.startsWith('UTF-16')) {
+    // In UTF-16, each line end has a zero byte.
+    const hasShortLineEnds = start.includes('\n') && !start.includes(0);
+    return hasShortLineEnds && decodeWholeCharacters(start, UTF_8, start.length === START_BYTES) ? 0 : -1;
+  }
+  if (encoding === UTF_8 || isAscii(bytes)) return -1;
   // In other encodings, a short line can be valid UTF-8 by chance.
   if (encoding !== 'windows-1252' && !decodeWholeCharacters(bytes, UTF_8, isCut)) return -1;
   return findLine(bytes, (line) => !isAscii(line) && isUtf8(line));
