@@ -94,7 +94,7 @@ export interface StopOptions {
   readonly signal?: AbortSignal;
 }
 
-export interface CallAgent<MoreOptions = unknown> {
+export interface CallAgent<MoreOptions = object> {
   /**
    * Runs a task with `run` as a step of the current one, and resolves to its result. Its calls are steps too, so they
    * share the budget and the limits, and are undone with the others. Rejects with StepFailed if the task fails.

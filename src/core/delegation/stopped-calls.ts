@@ -6,7 +6,7 @@
  *    keeps its output for the compensation.
  * 3. In both cases the caller gets a failure, and the work is undone before new steps start.
  */
-import type { FailureInfo, FailureType } from '../errors/failures';
+import type { FailureInfo } from '../errors/failures';
 import { type TaskState, stepState } from '../event-log/state';
 import type { Step } from '../task/plan';
 import { uncaughtCall } from './call-errors';
@@ -21,7 +21,7 @@ export const STOP_MESSAGES = {
 /** Returns the failure that the caller of a stopped call gets. Undefined for any other step. */
 export function findStopFailure(state: TaskState, id: string): FailureInfo | undefined {
   const by = callStep(state, id)?.call?.stoppedBy;
-  return by && { type: 'Cancelled' satisfies FailureType, message: STOP_MESSAGES[by] };
+  return by && { type: 'Cancelled', message: STOP_MESSAGES[by] };
 }
 
 /** Returns true if a person has stopped the call, or a call below it whose failure no code has caught. */

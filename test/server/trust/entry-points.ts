@@ -30,6 +30,7 @@ export const RUN_FUNCTIONS: Rows<Exclude<keyof RunContext, keyof ScopeFields>> =
   sleep: null,
   now: null,
   random: null,
+  stream: null,
 };
 
 export const DELEGATE_OPTIONS: Rows<keyof Delegate> = {
