@@ -25,6 +25,7 @@ import {
 import { type KeyReversal, applyReversals, trackKeys } from '../core/crdt/reversal';
 import type { Entries } from '../core/crdt/sibling';
 import { inputInvalid } from '../core/errors/failures';
+import { type KnownOptions, refuseUnknownOptions } from '../core/errors/ignored-options';
 import { isRecord } from '../core/values/json';
 import { writeClaims } from './write-claims';
 
@@ -49,6 +50,8 @@ export interface ReplicaFileJson extends ReplicaJson {
  * Name of a replica, which readers of its writes see: 1 to 60 characters without ":" and control characters.
  */
 const NAME = /^[^\p{Cc}\p{Cs}:]{1,60}$/u;
+
+const OPTIONS: KnownOptions<ReplicaOptions> = { maxEntries: true, now: true };
 
 /**
  * A replica in memory. It only learns about changes elsewhere when it merges them, and can be written to
@@ -96,11 +99,13 @@ export class Replica {
 
   /** Creates an empty replica. Throws InputInvalid. */
   static create(name: string, options: ReplicaOptions = {}): Replica {
+    refuseUnknownOptions('Replica.create', options, OPTIONS);
     return new Replica(ReplicaState.create(newId(name)), 'writes', options);
   }
 
   /** Loads a replica from the parsed JSON of {@link toJSON}. Throws InputInvalid if it is not valid. */
   static load(json: unknown, options: ReplicaOptions = {}): Replica {
+    refuseUnknownOptions('Replica.load', options, OPTIONS);
     const state = ReplicaState.read(json);
     // Throws if the id contains an invalid name.
     newId(writerOf(state.id));

@@ -74,6 +74,13 @@ describe('before it contacts a server,', () => {
   });
 });
 
+test.each<[string, () => unknown]>([
+  ['Replica.create', () => Replica.create('laptop', typo)],
+  ['Replica.load', () => Replica.load(Replica.create('laptop').toJSON(), typo)],
+])('%s refuses an unknown option', (owner, call) => {
+  expect(call).toThrow(`\`budgets\` is not an option of ${owner}.`);
+});
+
 test('an unknown option without a value is accepted', () => {
   expect(() => defineAgent({ ...definition, ...({ budgets: undefined } as object) })).not.toThrow();
 });
