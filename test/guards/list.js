@@ -13,6 +13,26 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'a retried evaluation stays read-only',
+    file: 'src/features/batch/client/retry-batch.ts',
+    text: 'readOnly: input.readOnly',
+    replacement: 'readOnly: undefined',
+    test: {
+      file: 'test/features/evaluation/server/evaluation.test.ts',
+      title: "the workbench's retry of a refused evaluation runs no write",
+    },
+  },
+  {
+    title: 'an edit is refused if its undo comes too late',
+    file: 'src/features/thread/client/check-expired-undo.ts',
+    text: 'if (undoable !== undefined)',
+    replacement: 'if (false)',
+    test: {
+      file: 'test/features/deletion/server/shrink.test.ts',
+      title: 'a retry on a page is refused if its undo comes too late',
+    },
+  },
+  {
     title: 'accept: the old call does not run again after it',
     file: 'src/activities/delegation/call-matcher.ts',
     text: 'call?.key === record.firstKey',
