@@ -136,6 +136,8 @@ test.each([
   ['a.csv', 'id,text,note\n1,a,\n2,Thanks, but no,\n', /Line 3 .* too many cells/],
   ['a.csv', 'name,dollars,\nAda,40,\nBob,1,500', /Line 3 .* "500" in column 3, which has no name/],
   ['a.csv', 'name,dollars\nAda,40\nTotal,40', /Line 3 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,40\nTotal (USD),40', /Line 3 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,40\nTotal,40\n\nPrinted on Monday,', /Line 3 .* looks like a total/],
   ['a.csv', 'id,text, text\n1,a,b', /"text" occurs twice in line 1 .* columns 2 and 3/],
   ['a.json', '[{"a":1},\n{"a":2}', /Line 2 .* bracket is missing/],
   ['a.jsonl', '[1]\n[2]', /Line 2 .* follows the end/],

@@ -47,6 +47,8 @@ export class Table {
     const short: number[] = [];
     const repeated: number[] = [];
     let last: TableRecord | undefined;
+    // A total can stand above footers, which have only one cell.
+    let aboveFooters: TableRecord | undefined;
     let count = 0;
     for (const records of [sample, rest]) {
       for await (const record of records) {
@@ -58,13 +60,14 @@ export class Table {
         if (cells.length < named) short.push(line);
         if (named > 1 && names.every((name, index) => name === cells[index]?.trim())) repeated.push(line);
         else yield [this.rowOf(names, record), line];
-        last = record;
+        if (count > 0) last = record;
+        if (cells.filter(isFilled).length > 1) aboveFooters = last;
         count += 1;
       }
     }
     this.warn('fewer cells than the header; the missing cells are read as empty', short);
     this.warn('skipped as a repeated header', repeated);
-    if (last !== undefined && count > 1) this.refuseTotal(last);
+    for (const record of [aboveFooters, last]) if (record !== undefined) this.refuseTotal(record);
   }
 
   /** A separator in an unquoted text moves the following cells to the right, into columns without a name. */
@@ -88,7 +91,7 @@ export class Table {
 
   private refuseTotal({ line, cells }: TableRecord): void {
     const label = cells.find(isFilled) ?? '';
-    if (!/^\s*(grand )?(totals?|sum)\W*$/i.test(label)) return;
+    if (!/^\s*(grand )?(totals?|sum)\s*(\([^)]*\))?\W*$/i.test(label)) return;
     throw new CadreError(
       'InputInvalid',
       `Line ${line} of ${this.source.name} starts with ${shown(label)}, so it looks like a total: delete that line. If it is a real row, move it above another row`,
