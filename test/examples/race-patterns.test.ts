@@ -10,7 +10,7 @@ const model = modelOfFile();
 async function run(config: typeof race, input: object): Promise<{ result: unknown; events: string[] }> {
   const events: string[] = [];
   const onEvent = (event: TaskEvent): void =>
-    void ('step' in event && events.push(`${event.type} ${String(event.step)}`));
+    void ('step' in event && typeof event.step === 'string' && events.push(`${event.type} ${event.step}`));
   const result = await callTask(config.tasks?.[0]?.name ?? '', input, { config, full: true, onEvent });
   return { result, events };
 }

@@ -47,6 +47,8 @@ export const broken = agent(
   { compensate },
 );
 
+const NO_HOOKS: { onQuestion?: (event: QuestionEvent) => void } = {};
+
 /** Starts the team for the tests of the current `describe`. A run continues as new after `runEvents` events. */
 export function useStage({
   cache = '',
@@ -54,7 +56,7 @@ export function useStage({
   agents = [] as AnyAgent[],
   tasks = [] as Task[],
   sharesKnowledge = true,
-  hooks = {} as { onQuestion?: (event: QuestionEvent) => void },
+  hooks = NO_HOOKS,
 } = {}) {
   const job = defineTask({
     name: 'job',

@@ -200,14 +200,19 @@ describe('a finished loser of a race', () => {
   test.each<[string, Use]>([
     ['is awaited later', (winner, loser) => Promise.race([winner, loser]).then(async () => await loser)],
     ['has a `then`', (winner, loser) => Promise.race([winner, loser.then(String)])],
-    ['wins another race', (winner, loser) => Promise.race([winner, loser]).then(() => Promise.race([loser]))],
+    [
+      'wins another race',
+      (winner, loser) =>
+        Promise.race([winner, loser]).then(() => Promise.race([loser, new Promise(() => undefined)])),
+    ],
     ['is in a `Promise.all`', (winner, loser) => Promise.all([Promise.race([winner, loser]), loser])],
     ['is in no race', (winner) => winner],
     [
       'is read by `for await`',
       async (winner, loser) => {
         await Promise.race([winner, loser]);
-        for await (const item of [loser]) String(item);
+        // oxlint-disable-next-line typescript/await-thenable -- The loop awaits each promise of the array.
+        for await (const item of [loser]) void item;
       },
     ],
     [

@@ -87,7 +87,7 @@ const pay = agent('pay', async (row, { calls, idempotencyKey }) => {
 });
 const mail = agent('mail', (row) => (note(row, 'mail:'), row));
 const book = agent('book', (row, { once }) => once('book', () => (note(row, 'book:'), row)), {
-  compensate: (undo) => void note(undo.input, 'release:'),
+  compensate: ({ input }) => void note(input, 'release:'),
 });
 const tasks = [undefined, mail, book].map((first) =>
   defineTask({
