@@ -87,7 +87,7 @@ const pay = agent('pay', async (row, { calls, idempotencyKey }) => {
 });
 const mail = agent('mail', (row) => (note(row, 'mail:'), row));
 const book = agent('book', (row, { once }) => once('book', () => (note(row, 'book:'), row)), {
-  compensate: ({ input }) => void note(input, 'release:'),
+  compensate: ({ input: row }) => void note(row, 'release:'),
 });
 const tasks = [undefined, mail, book].map((first) =>
   defineTask({
