@@ -81,6 +81,12 @@ test.each<[string, Buffer, DecodeOptions, string]>([
   ],
   ['UTF-16 without a mark', utf16(GERMAN), {}, 'It is not text'],
   ['UTF-16 without a mark, and the option', utf16(GERMAN), { encoding: 'utf-16le' }, GERMAN],
+  [
+    'UTF-8, and the option for UTF-16',
+    latin1('name\nAnna\n'),
+    { encoding: 'utf-16le' },
+    'is UTF-8 in line 1',
+  ],
   ['half a character of UTF-16', utf16('\ufeffa\nb\ud83dc'), {}, 'not valid UTF-16LE in line 2'],
   ['an odd end of UTF-16', utf16('\ufeffa\nb').subarray(0, -1), {}, 'not valid UTF-16LE in line 2'],
   [
@@ -162,6 +168,8 @@ describe.each(['openai.responses', 'anthropic.messages', 'google.generative-ai']
       ['text/plain', latin1('city\nK\xf6ln'), '"a.csv" is not valid UTF-8 in line 2'],
       ['application/octet-stream', latin1('city\nK\xf6ln'), 'saved as UTF-8'],
       ['text/csv', utf16('city\nKöln'), '"a.csv" is not text'],
+      ['application/octet-stream', utf16('city\nKöln'), 'saved as UTF-8'],
+      ['application/sql', utf16('select 1;\n').swap16(), 'saved as UTF-8'],
       ['text/plain', utf16('\ufeffcity\nKöln'), 'city\nKöln'],
       ['text/plain; charset=windows-1252', latin1('city\nK\xf6ln'), 'city\nKöln'],
     ])('of the type %s that is not UTF-8 becomes a note or text (%#)', (mediaType, data, expected) => {
@@ -169,6 +177,11 @@ describe.each(['openai.responses', 'anthropic.messages', 'google.generative-ai']
         type: 'text',
         text: expect.stringContaining(expected) as string,
       });
+    });
+
+    test('that is no text stays a file', () => {
+      const workbook = Buffer.concat([Buffer.from('d0cf11e0a1b11ae1', 'hex'), Buffer.alloc(504)]);
+      expect(send(workbook, 'application/vnd.ms-excel')).toMatchObject({ type: 'file' });
     });
   },
 );

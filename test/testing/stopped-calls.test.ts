@@ -183,7 +183,7 @@ describe('a finished loser of a race', () => {
   test.each<[string, Use]>([
     ['`Promise.race`', (winner, loser) => Promise.race([winner, loser])],
     ['`Promise.any`', (winner, loser) => Promise.any([winner, loser])],
-    ['`catch` and `finally`', (winner, loser) => Promise.any([winner, loser.catch(String).finally(String)])],
+    ['`catch`', (winner, loser) => Promise.any([winner, loser.catch(String)])],
     [
       'a race after its end',
       (winner, loser, context) => settle(context).then(() => Promise.race([winner, loser])),
@@ -200,14 +200,19 @@ describe('a finished loser of a race', () => {
   test.each<[string, Use]>([
     ['is awaited later', (winner, loser) => Promise.race([winner, loser]).then(async () => await loser)],
     ['has a `then`', (winner, loser) => Promise.race([winner, loser.then(String)])],
-    ['wins another race', (winner, loser) => Promise.race([winner, loser]).then(() => Promise.race([loser]))],
+    [
+      'wins another race',
+      (winner, loser) =>
+        Promise.race([winner, loser]).then(() => Promise.race([loser, new Promise(() => undefined)])),
+    ],
     ['is in a `Promise.all`', (winner, loser) => Promise.all([Promise.race([winner, loser]), loser])],
     ['is in no race', (winner) => winner],
     [
       'is read by `for await`',
       async (winner, loser) => {
         await Promise.race([winner, loser]);
-        for await (const item of [loser]) String(item);
+        // oxlint-disable-next-line typescript/await-thenable -- The loop awaits each promise of the array.
+        for await (const item of [loser]) void item;
       },
     ],
     [
@@ -221,6 +226,21 @@ describe('a finished loser of a race', () => {
   ])('stays if it %s', async (_title, use) => {
     await run(racing(use));
     expect(log).toEqual(['room', 'tent']);
+  });
+
+  test('stays if a pool uses the race to limit its running calls', async () => {
+    await run(async (context) => {
+      const running = new Set<Promise<unknown>>();
+      for (const item of ['room', 'tent', 'bus']) {
+        const booking: Promise<unknown> = context.call(book, item).finally(() => running.delete(booking));
+        running.add(booking);
+        if (running.size < 2) continue;
+        await Promise.race(running);
+        await settle(context);
+      }
+      await Promise.all(running);
+    });
+    expect(log).toEqual(['room', 'tent', 'bus']);
   });
 
   test('stays if it comes after the pivot', async () => {

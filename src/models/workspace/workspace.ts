@@ -11,6 +11,7 @@ import { z } from 'zod';
 import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/definition/agent-fields';
 import { failureInfo } from '../../core/errors/failure-info';
+import { CadreError } from '../../core/errors/failures';
 import {
   type StoredFolder,
   type WithWorkspace,
@@ -44,7 +45,7 @@ export class Workspace implements ToolWorkspace {
   private lastMerge: Promise<unknown> = Promise.resolve();
 
   private constructor(
-    settings: WorkspaceSettings,
+    private readonly settings: WorkspaceSettings,
     private readonly context: AgentContext,
     public version: StoredFolder,
   ) {
@@ -149,7 +150,7 @@ export class Workspace implements ToolWorkspace {
   private async runTool(run: VersionTool['run'], input: unknown): Promise<WorkspaceResult> {
     const before = await this.openCurrent();
     try {
-      const { text, version } = await run(input as never, before);
+      const { text, version } = await run(input as never, before, this.settings.encoding);
       this.opened = version;
       return { output: text, workspace: version === before ? this.version : version.reference };
     } catch (error) {
@@ -179,9 +180,11 @@ export class Workspace implements ToolWorkspace {
       return describeConflicts(agent, conflicts);
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      const rationale = `The changes of ${agent} were dropped. ${failureInfo(error).message}`;
-      this.context.decide({ type: 'mergeConflict', rationale });
-      return `[${rationale}.]`;
+      throw new CadreError(
+        'MergeConflict',
+        `The changes of ${agent} would be lost. ${failureInfo(error).message}. Let it work on its caller's folder, or return only its \`result\``,
+        { cause: error },
+      );
     }
   }
 }

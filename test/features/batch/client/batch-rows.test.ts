@@ -98,6 +98,11 @@ function editWorkbook(...edits: (readonly [string | RegExp, string])[]): Uint8Ar
   return zipSync(Object.fromEntries(parts));
 }
 
+function mergeCells(...ranges: string[]): readonly [string, string] {
+  const cells = ranges.map((range) => `<mergeCell ref="${range}"/>`).join('');
+  return ['</sheetData>', `</sheetData><mergeCells>${cells}</mergeCells>`];
+}
+
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 test.each([
@@ -131,6 +136,8 @@ test.each([
   ['a.csv', 'id,text,note\n1,a,\n2,Thanks, but no,\n', /Line 3 .* too many cells/],
   ['a.csv', 'name,dollars,\nAda,40,\nBob,1,500', /Line 3 .* "500" in column 3, which has no name/],
   ['a.csv', 'name,dollars\nAda,40\nTotal,40', /Line 3 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,40\nTotal (USD),40', /Line 3 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,40\nTotal,40\n\nPrinted on Monday,', /Line 3 .* looks like a total/],
   ['a.csv', 'id,text, text\n1,a,b', /"text" occurs twice in line 1 .* columns 2 and 3/],
   ['a.json', '[{"a":1},\n{"a":2}', /Line 2 .* bracket is missing/],
   ['a.jsonl', '[1]\n[2]', /Line 2 .* follows the end/],
@@ -221,9 +228,17 @@ test('a workbook keeps its values and errors, and unread parts are named', async
 test.each([
   ['hidden or filtered rows (5)', [EMPTY_CELL]],
   ['formulas without a value (B6)', [SHOWN_ROW]],
+  ['merged cells B5:B6', [SHOWN_ROW, EMPTY_CELL, mergeCells('A1:D2', 'B5:B6')]],
   ['numbers whose leading zeros are only a format (D4)', [SHOWN_ROW, EMPTY_CELL, PADDED]],
 ])('a workbook with %s is refused', async (problem, edits) => {
   await expect(rowsOf('misread.xlsx', editWorkbook(...edits))).rejects.toThrow(problem);
+});
+
+test('merged titles, and merged cells without a value, lose nothing', async () => {
+  const title = ['<row r="3">', '<row r="2"><c r="B2" t="str"><v>Draft</v></c></row><row r="3">'] as const;
+  const emptyCell = ['<c r="C5" t="b"><v>0</v></c>', ''] as const;
+  const workbook = editWorkbook(SHOWN_ROW, EMPTY_CELL, title, emptyCell, mergeCells('A1:A2', 'C5:C6'));
+  expect(await rowsOf('titles.xlsx', workbook)).toHaveLength(3);
 });
 
 test('hidden folders and system files are not rows', async () => {
