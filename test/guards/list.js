@@ -2384,8 +2384,8 @@ const PATTERNS = [
   {
     title: 'refusal: a total is not a row',
     file: 'src/features/batch/client/rows/table.ts',
-    text: 'count > 1',
-    replacement: 'count < 0',
+    text: 'if (count > 0) last = record;',
+    replacement: 'if (count < 0) last = record;',
     test: {
       file: 'test/features/batch/client/batch-rows.test.ts',
       title: '%s with %j is refused with the place',
