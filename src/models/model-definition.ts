@@ -171,8 +171,8 @@ export interface ModelAgentDefinition<
  * An unknown setting also causes a warning, and is passed to the SDK. These settings fail with ConfigInvalid:
  * - Code mode in `experimental_toolCallers`. Let the model call the tools. A provider's tool may be a caller.
  * - `approval` or `compensate` on a tool. Move it to `rights`.
- * - An approval for a tool that the provider runs. Use the provider's own option. A function as `toolApproval` sees such
- *   a call only after it has run, so Cadre warns, and fails the agent if the function denies it.
+ * - An approval for a tool that the provider runs. Use the provider's own option.
+ * - One function as `toolApproval` next to such a tool. Use an object with one entry per tool, and leave that tool out.
  * - `toolApproval` that denies a delegate, or asks about one without `approval`. Set `approval` on the delegate.
  * - `toolApproval` in version 6. Use `needsApproval`.
  *
