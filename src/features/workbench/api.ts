@@ -95,8 +95,10 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   }): Promise<StoredFile>;
   start(request: StartRequest): Promise<TaskRequest>;
   answer(request: AnswerRequest): Promise<void>;
-  send(request: TaskRequest & { readonly name: string; readonly data: unknown }): Promise<SentMessage>;
-  say(request: StepRequest & { readonly text: string }): Promise<SaidMessage>;
+  send(
+    request: TaskRequest & Keyed & { readonly name: string; readonly data: unknown },
+  ): Promise<SentMessage>;
+  say(request: StepRequest & Keyed & { readonly text: string }): Promise<SaidMessage>;
   resolve(request: StepRequest & { readonly how: Resolution; readonly note: string }): Promise<void>;
   /** `hash` identifies the changes that the page has shown. */
   accept(request: StepRequest & { readonly hash: string; readonly note: string }): Promise<void>;
@@ -177,6 +179,12 @@ export interface InboxPage {
   readonly items: readonly InboxItem[];
   /** True if further tasks wait. */
   readonly more: boolean;
+}
+
+/** A request that starts or decides something. */
+export interface Keyed {
+  /** A random text. Equal requests with the same key have one effect. */
+  readonly idempotencyKey?: string;
 }
 
 export interface TaskRequest {

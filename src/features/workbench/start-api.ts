@@ -6,7 +6,7 @@ export interface StartRequest {
   readonly task?: string;
   /** Name of an agent to run alone. */
   readonly agent?: string;
-  /** A random text. Equal requests for an agent with the same key start one task. */
+  /** A random text. Equal requests with the same key start one task. */
   readonly idempotencyKey?: string;
   readonly goal?: string;
   /** Folder of documents for the goal, as a path on the workers. */

@@ -4,7 +4,7 @@ import type { CallAnswer, CallEstimate, CallRef } from '../rehearsal/call/types'
 export interface TryApi {
   /** Describes a try with the current code. It sends nothing to a model. */
   previewTry(request: { readonly ref: CallRef }, signal?: AbortSignal): Promise<TryPreview>;
-  /** Rehearses the call. Each request asks the model again. */
+  /** Rehearses the call. Each request with a new idempotency key asks the model again. */
   tryCall(request: TryRequest, signal?: AbortSignal): Promise<TryResult>;
 }
 

@@ -8,6 +8,7 @@ import type { TeamInfo } from '../api';
 import { ReportsView } from './changes/reports-view';
 import { ChatView } from './chat/chat-view';
 import { call, keepToken } from './data/call';
+import { watchPointer } from './data/pointer-aim';
 import { taskPath, useRoute } from './data/route';
 import { Team } from './data/team';
 import { usePolled } from './data/use-polled';
@@ -116,5 +117,6 @@ function TaskOrBatch({ id }: { readonly id: string }): JSX.Element {
 }
 
 keepToken();
+watchPointer();
 const root = document.getElementById('page');
 if (root !== null) render(<Page />, root);

@@ -4,14 +4,13 @@ import type { AnyAgent } from '../../../activities/define-agent';
 import { jsonSchemaOf } from '../../../activities/schemas/json-schema';
 import { validate } from '../../../activities/schemas/validate';
 import type { CadreClient, StartOptions } from '../../../assembly/cadre-client';
-import { inputInvalid, isCadreError } from '../../../core/errors/failures';
-import { ID_SUFFIX_LENGTH, newTaskId } from '../../../core/naming/task-id';
-import { inputHash } from '../../../core/task/approval';
+import { inputInvalid } from '../../../core/errors/failures';
 import { type TaskInput, makeGoal } from '../../../core/task/input';
 import { isRecord, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { isStoredFile } from '../../../core/values/stored-file';
 import type { AgentForm, StartRequest } from '../start-api';
+import { deriveTaskId, startOnce } from './idempotency';
 import { type TeamMembers, findRequiredApproval } from './required-approval';
 
 /** The marks of the agents that users define. An agent of `defineAgent` has none. */
@@ -37,16 +36,8 @@ export async function runAlone(
   options: StartOptions,
 ): Promise<string> {
   const task = await makeAgentTask(team, request);
-  const suffix = inputHash(request).slice(0, ID_SUFFIX_LENGTH);
-  const id = request.idempotencyKey
-    ? newTaskId({ name: undefined, goal: task.goal }, suffix, 'opaque')
-    : undefined;
-  try {
-    return (await client.start(task, { ...options, ...omitUndefined({ id }) })).id;
-  } catch (error) {
-    if (id !== undefined && isCadreError(error) && error.type === 'TaskExists') return id;
-    throw error;
-  }
+  const id = request.idempotencyKey ? deriveTaskId(client, request) : undefined;
+  return startOnce(id, () => client.start(task, { ...options, ...omitUndefined({ id }) }));
 }
 
 /** Checks the request, and returns the input of its task. */

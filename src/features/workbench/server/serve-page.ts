@@ -12,6 +12,7 @@ import type { FeedItem, PageApi, PageFailure } from '../api';
 import { CHAT_ROUTE } from '../chat-api';
 import { serveFetch } from './serve-fetch';
 import { Guard, SECURITY_HEADERS } from './guard';
+import { KeptAnswers } from './idempotency';
 import { pageFailure } from './page-failure';
 import { DIST } from '../../../util/package-folders';
 
@@ -125,6 +126,7 @@ function readUrl(text: string): string {
 class Requests {
   /** Number of answers that are being streamed. */
   streams = 0;
+  private readonly answers = new KeptAnswers();
 
   constructor(
     private readonly api: PageApi,
@@ -153,7 +155,8 @@ class Requests {
       const method: unknown = CALLS.has(name) ? Reflect.get(this.api, name) : undefined;
       if (typeof method !== 'function') throw inputInvalid('the function', 'one of the workbench', name);
       const body = await readBody(request, name === 'upload' ? UPLOAD_MAXIMUM_BYTES : BODY_MAXIMUM_BYTES);
-      const answer: unknown = Reflect.apply(method, this.api, [body, gone.signal]);
+      const run = (): unknown => Reflect.apply(method, this.api, [body, gone.signal]);
+      const answer = this.answers.answerOnce(name, body, run);
       if (isStream(answer)) await this.stream(answer, response);
       else send(response, 200, (await answer) ?? null);
     } catch (error) {

@@ -10,7 +10,7 @@ import { retryBatch } from '../../batch/client/retry-batch';
 import { listBlockingTasks } from '../../queue/client/holders';
 import { TemporalBreakers } from '../../../client/breaker/breakers';
 import { TemporalBudgets } from '../../../client/budget/budgets';
-import type { CadreClient } from '../../../assembly/cadre-client';
+import type { CadreClient, StartOptions } from '../../../assembly/cadre-client';
 import { readEvaluation } from '../../evaluation/client/read-evaluation';
 import { readLeader } from '../../../client/election/leader';
 import { previewFork } from '../../../client/task/fork';
@@ -46,6 +46,7 @@ import { batchRows } from './batch-rows';
 import { Chats } from './chats';
 import { listChatAgents } from './chat-agents';
 import { readFolderChanges } from './folder-changes';
+import { deriveMessageId, deriveTaskId, startOnce } from './idempotency';
 import { readInboxPage } from './inbox-page';
 import { RecentCalls } from './recent-calls';
 import { resultsText } from './results-download';
@@ -275,30 +276,38 @@ export class TeamApi implements PageApi {
   }
 
   async start(request: StartRequest): Promise<TaskRequest> {
-    const { task: name, agent, goal = '', docs, input, budget } = request;
+    const { task, agent, budget, idempotencyKey } = request;
     const options = { ...omitUndefined({ budget }), ...readScope(request) };
     if (agent !== undefined) return { id: await runAlone(this.client, this.readMembers(), request, options) };
+    const id = idempotencyKey ? deriveTaskId(this.client, request, task) : undefined;
+    return {
+      id: await startOnce(id, () => this.startTask(request, { ...options, ...omitUndefined({ id }) })),
+    };
+  }
+
+  private async startTask(request: StartRequest, options: StartOptions): Promise<TaskRequest> {
+    const { task: name, goal = '', docs, input } = request;
     if (name === undefined) {
       const given = { goal, ...omitUndefined({ docs }) };
       await this.options.checkGoal(given);
-      const { id } = await this.client.start(given, options);
-      return { id };
+      return this.client.start(given, options);
     }
     const task = this.options.tasks.find((one) => one.name === name);
     if (task === undefined) throw inputInvalid('the task', 'a task of the configuration', name);
     const checked = await checkedTaskInput(task, input);
-    const { id } = await (task.workflow === undefined
+    return task.workflow === undefined
       ? this.client.start(name, input, options)
-      : this.client.startWorkflow(task.workflow, checked, { ...options, parse: false, task: task.name }));
-    return { id };
+      : this.client.startWorkflow(task.workflow, checked, { ...options, parse: false, task: task.name });
   }
 
-  answer({ id, step, answer, by, ...question }: AnswerRequest): Promise<void> {
-    return this.client.task(id).answer(step, answer, { ...question, ...(by === '' ? {} : { by }) });
+  answer({ id, step, answer, by, hash, note }: AnswerRequest): Promise<void> {
+    return this.client.task(id).answer(step, answer, { hash, note, ...(by === '' ? {} : { by }) });
   }
 
-  send: PageApi['send'] = ({ id, name, data }) => this.client.task(id).send(name, data);
-  say: PageApi['say'] = ({ id, step, text }) => this.client.task(id).say(text, { step });
+  send: PageApi['send'] = (request) =>
+    this.client.task(request.id).send(request.name, request.data, deriveMessageId(request));
+  say: PageApi['say'] = (request) =>
+    this.client.task(request.id).say(request.text, { step: request.step, ...deriveMessageId(request) });
   resolve: PageApi['resolve'] = ({ id, step, how, note }) => this.client.task(id).resolve(step, how, note);
 
   async cancel({ id, undo, step }: Parameters<PageApi['cancel']>[0]): Promise<void> {

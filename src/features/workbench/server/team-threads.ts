@@ -107,14 +107,15 @@ export class TeamThreads {
     );
   }
 
-  /** Returns the undos of ended turns that wait for a decision. An edit continues without them. */
+  /** Returns the undos of a thread's turns that wait for a decision. The thread continues without them. */
   async parkedUndos(key: string): Promise<InboxItem[]> {
-    const undos = [];
+    const waiting = [];
     for await (const task of this.client.list({ needsAttention: true, limit: WAITING_MAXIMUM })) {
-      const isUndo = !isTurn(task.id) && isTurn(originalId(task.id));
-      if (isUndo && (await this.ofTask(task.id))?.key === key) undos.push(task);
+      if (isTurn(originalId(task.id)) && (await this.ofTask(task.id))?.key === key) waiting.push(task);
     }
-    return readInbox(this.client.temporal, undos);
+    const items = await readInbox(this.client.temporal, waiting);
+    // A turn that has failed or was stopped undoes its own steps. A completed one has a separate task for that.
+    return items.filter((item) => !isTurn(item.task) || (item.kind === 'parked' && item.undoing));
   }
 
   /** Returns the thread of a turn or of its fork. Undefined for other tasks. */
@@ -197,7 +198,7 @@ export class TeamThreads {
       id: sent.thread,
       ...omitUndefined({ title: await new Titles(artifacts, key).read() }),
       key,
-      state: running === undefined ? (hasFailed ? 'failed' : 'answered') : await this.stateOf(running),
+      state: running === undefined ? await this.readEndedState(turn, hasFailed) : await this.stateOf(running),
       turns: ended,
       first: cellOf(oldest?.messages[0]?.text ?? sent.text),
       last: cellOf(sent.text),
@@ -206,10 +207,17 @@ export class TeamThreads {
     return { summary, turn };
   }
 
+  /** A turn that has failed or was stopped ends in its thread, while its undo may still wait for a person. */
+  private async readEndedState(turn: string, hasFailed: boolean): Promise<ThreadSummary['state']> {
+    if (!hasFailed) return 'answered';
+    return (await this.stateOf(turn)) === 'waiting' ? 'waiting' : 'failed';
+  }
+
   private async stateOf(turn: string): Promise<ThreadSummary['state']> {
     const task = await this.client.temporal.workflow.getHandle(turn).describe().catch(unlessNotFound);
     if (task === undefined) return 'queued';
-    return typeof task.memo?.[NEEDS_ATTENTION] === 'string' ? 'waiting' : 'running';
+    const waits = task.status.name === 'RUNNING' && typeof task.memo?.[NEEDS_ATTENTION] === 'string';
+    return waits ? 'waiting' : 'running';
   }
 
   keyOf(id: string): string {

@@ -16,14 +16,15 @@ export const TOKEN = 'the-token-of-the-tests';
 export const gates = new Gates();
 export let bank: string[] = [];
 
-/** `call TOOL ITEM` calls a tool. Any other message is repeated. */
+/** `call TOOL ITEM` calls a tool, and `, then call TOOL ITEM` a further one. Any other message is repeated. */
 const model = ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) => {
   const { role, text = '' } = messages.at(-1) ?? {};
-  if (role === 'tool') return `Result: ${text}`;
-  const [, name, item] = /call (\w+) (\w+)$/.exec(text) ?? [];
-  return name
-    ? { kind: 'answer', text: 'One moment.', toolCalls: [{ name, input: { item } }] }
-    : `Echo: ${text}`;
+  const asked = messages.findLastIndex((message) => message.role === 'user');
+  const done = messages.slice(asked).filter((message) => message.role === 'tool').length;
+  const calls = [...(messages[asked]?.text ?? '').matchAll(/call (\w+) (\w+)(?=, then call|$)/g)];
+  const [, name, item] = calls[done] ?? [];
+  if (name) return { kind: 'answer', text: 'One moment.', toolCalls: [{ name, input: { item } }] };
+  return role === 'tool' ? `Result: ${text}` : `Echo: ${text}`;
 });
 export const input = z.object({ item: z.string() });
 const support = modelAgent({
@@ -89,7 +90,19 @@ const price = defineTask({
   input,
   run: (given, { call }) => call(pricer, given),
 });
-const { agents, tasks } = defineTeam({ agents: [support, broken, pricer], tasks: [price] });
+const order = defineTask({
+  name: 'order',
+  description: 'Returns its input',
+  input: z.object({ amount: z.number().optional(), remark: z.string().default('urgent') }),
+  run: async (given) => given,
+});
+const sign = defineTask({
+  name: 'sign',
+  description: 'Returns two signatures',
+  input: z.object({}),
+  run: async (_given, { receive }) => [await receive('signed'), await receive('signed')],
+});
+const { agents, tasks } = defineTeam({ agents: [support, broken, pricer], tasks: [price, order, sign] });
 
 export let cadre: ServerCadre;
 export let api: TeamApi;

@@ -1,4 +1,4 @@
-// The developer's chat on the page, with a real server, worker and browser.
+// The developer's chat and the buttons that have effects, with a real server, worker and browser.
 import { createOpenAI } from '@ai-sdk/openai';
 import { ToolLoopAgent } from 'ai';
 import type { Page } from 'playwright-core';
@@ -6,7 +6,19 @@ import { makeChatId } from '../../../../src/features/workbench/chat-api';
 import { readAgentSetup } from '../../../../src/features/workbench/server/agent-setup';
 import { modelAgent } from '../../../../src/index';
 import { browserTest, useBrowser } from '../../../support/browser';
-import { TOKEN, api, bank, broken, cadre, gates, input, press, say, server } from './chat-stage';
+import {
+  TOKEN,
+  api,
+  bank,
+  broken,
+  cadre,
+  gates,
+  input,
+  press,
+  restartServer,
+  say,
+  server,
+} from './chat-stage';
 
 function post(body: object, token = TOKEN): Promise<Response> {
   return fetch(new URL('/api/chat', server.link()), {
@@ -17,6 +29,22 @@ function post(body: object, token = TOKEN): Promise<Response> {
       messages: [{ id: 'one', role: 'user', parts: [{ type: 'text', text: 'Hi' }] }],
     }),
   });
+}
+
+/** Lets the next request of a function reach the server, and drops its response. Returns the id in that response. */
+async function loseResponse(page: Page, name: string, button: string): Promise<string> {
+  let id = '';
+  await page.route(
+    `**/api/${name}`,
+    async (route) => {
+      ({ id } = (await (await route.fetch()).json()) as { id: string });
+      await route.abort();
+    },
+    { times: 1 },
+  );
+  await press(page, button);
+  await page.getByText('PageServerGone').waitFor();
+  return id;
 }
 
 test('every path of the chat needs the token', async () => {
@@ -138,6 +166,126 @@ test('an error of the handler itself reaches the developer', async () => {
     await page.getByRole('link', { name: 'Open the task' }).click();
     await page.getByRole('heading', { name: 'call refund lamp' }).waitFor();
   });
+
+  test('a button that has moved under the pointer takes no click, and a double click counts once', async () => {
+    for (const item of ['lamp', 'desk', 'sofa']) {
+      const steps = [{ id: 'pay', agent: 'pricer', instruction: '', input: { item }, approval: {} }];
+      await cadre.client.start({ goal: `Pay the ${item}`, plan: { steps } });
+    }
+    const answer = jest.spyOn(api, 'answer');
+    const page = await visit('/inbox');
+    const approve = page.getByRole('button', { name: 'Approve', disabled: false });
+    const refuse = page.getByRole('button', { name: 'Refuse', disabled: false });
+    const note = page.getByText('the click did not count');
+    await approve.nth(2).waitFor();
+    await approve.first().click({ position: { x: 20, y: 10 } });
+    await page.getByRole('article').nth(2).waitFor({ state: 'detached' });
+    // A hand shakes between two clicks.
+    await approve.first().click({ position: { x: 22, y: 11 } });
+    await note.waitFor();
+    await approve.first().hover({ position: { x: 40, y: 10 } });
+    await page.mouse.down({ clickCount: 2 });
+    await page.mouse.up({ clickCount: 2 });
+    await refuse.first().click();
+    await page.getByRole('article').nth(1).waitFor({ state: 'detached' });
+    await refuse.click();
+    await note.waitFor();
+    await refuse.click();
+    await page.getByText('Nothing waits for a person.').waitFor();
+    expect(answer.mock.calls.map(([request]) => request.answer)).toEqual(['yes', 'no', 'no']);
+  });
+
+  test('a start whose response is lost starts one task, also after a restart of the server', async () => {
+    const page = await visit('/new/order', /ERR_/);
+    const id = await loseResponse(page, 'start', 'Start');
+    await restartServer(server.port);
+    await press(page, 'Start');
+    await page.waitForURL(/\/tasks\//);
+    expect(id).toMatch(/^order-/);
+    expect(new URL(page.url()).pathname).toBe(`/tasks/${id}`);
+  });
+
+  test('a fork whose response is lost starts one task', async () => {
+    const task = await cadre.client.start('price', { item: 'rug' });
+    await task.result();
+    const page = await visit(`/tasks/${task.id}`, /ERR_/);
+    await page.locator('header.head .badge', { hasText: 'completed' }).waitFor();
+    for await (const { type, number } of task.log.events())
+      if (type === 'planned') await page.getByRole('slider').fill(String(number));
+    await press(page, 'Fork from here');
+    await loseResponse(page, 'fork', 'Start the fork');
+    await press(page, 'Start the fork');
+    await page.waitForURL(/\.fork-/);
+    expect(new URL(page.url()).pathname).toBe(`/tasks/${task.id}.fork-1`);
+  });
+
+  test('a form refuses a number that it cannot read, and keeps a text that was emptied', async () => {
+    const start = jest.spyOn(api, 'start');
+    const page = await visit('/new/order');
+    await page.getByLabel('amount').pressSequentially('1-2');
+    await press(page, 'Start');
+    await page.getByText('The field "amount" has no valid number').waitFor();
+    await page.getByLabel('amount').fill('12');
+    await page.getByText('Budget', { exact: true }).click();
+    await page.getByLabel('US dollars').pressSequentially('1e');
+    await page.getByText('Budget', { exact: true }).click();
+    await press(page, 'Start');
+    await page.getByText('The field "US dollars" has no valid number').waitFor();
+    await page.getByLabel('US dollars').fill('1');
+    await page.getByLabel('remark').fill('');
+    await press(page, 'Start');
+    await page.waitForURL(/\/tasks\//);
+    expect(start.mock.calls).toMatchObject([[{ budget: { money: 1 } }, expect.anything()]]);
+    expect(await cadre.client.task(page.url().split('/').at(-1) ?? '').result()).toEqual({
+      amount: 12,
+      remark: '',
+    });
+  });
+
+  test('a new answer says whether old effects stay, and the choice to undo survives navigation', async () => {
+    const page = await visit('/chat');
+    await say(page, 'call refund vase');
+    await press(page, 'Approve');
+    await page.getByText('Old effects stay').waitFor();
+    await page.getByLabel('Undo the turns').check();
+    await page.getByRole('link', { name: 'Open the task' }).click();
+    await page.getByRole('heading', { name: 'call refund vase' }).waitFor();
+    await page.goBack();
+    await page.getByText('Old effects are undone first').waitFor();
+    await press(page, 'Edit');
+    await page.getByText('all later ones. Old effects are undone first').waitFor();
+    await press(page, 'Answer again');
+    await page.getByText('May the tool refund run').waitFor();
+    expect(bank).toEqual(['refund vase {}', 'undo vase']);
+  });
+
+  test('the failed undo of a stopped turn shows in its chat, its thread and the list of threads', async () => {
+    const page = await visit('/chat');
+    await say(page, 'call bookVan piano, then call refund piano');
+    await page.getByText('May the tool refund run').waitFor();
+    await press(page, 'Stop');
+    await page.getByText('Stopped', { exact: true }).waitFor();
+    // Until its next poll, the page may still have the question of the open turn.
+    await page.reload();
+    await page.getByRole('button', { name: 'Try again' }).waitFor();
+    expect(await page.getByRole('article').innerText()).toContain('the van has left');
+    await page.getByRole('link', { name: 'Threads' }).click();
+    const row = page.locator('.task-row', { hasText: 'piano' });
+    await row.getByText('waits for you').waitFor();
+    await row.click();
+    await page.getByLabel('Note').fill('Cancelled by phone');
+    await page.getByRole('button', { name: 'Skip' }).click();
+    await page.getByRole('button', { name: 'Skip' }).waitFor({ state: 'detached' });
+  });
+});
+
+test('equal messages with one key count once', async () => {
+  const task = await cadre.client.start('sign', {});
+  const message = { id: task.id, name: 'signed', data: 'Ada', idempotencyKey: 'one' };
+  await api.send(message);
+  await api.send(message);
+  await api.send({ ...message, data: 'Bob' });
+  expect(await task.result()).toEqual(['Ada', 'Bob']);
 });
 
 test('a task gets the budget of the form', async () => {

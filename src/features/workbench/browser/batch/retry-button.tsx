@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { BatchStatus } from '../../../batch/client';
 import { countOf } from '../../../../core/text/count-of';
-import { call } from '../data/call';
+import { change } from '../data/call';
 import { Action } from '../parts/action';
 import { Dialog } from '../parts/dialog';
 
@@ -16,8 +16,8 @@ interface RetryButtonProps {
 export function RetryButton({ id, batch, onStart }: RetryButtonProps): JSX.Element {
   const [asks, setAsks] = useState(false);
   const unfinished = batch.rows - batch.completed - batch.failed;
-  const retry = async (): Promise<void> => {
-    await call('retry', { id });
+  const retry = async (key: string): Promise<void> => {
+    await change('retry', key, { id });
     setAsks(false);
     onStart();
   };
@@ -28,7 +28,10 @@ export function RetryButton({ id, batch, onStart }: RetryButtonProps): JSX.Eleme
       </button>
       {asks && (
         <Dialog title={`Retry ${countOf(batch.failed, 'failed row')}?`} onClose={() => setAsks(false)}>
-          <p>Completed steps are kept. Failed and undone steps run again, within the batch's last budget.</p>
+          <p>
+            Completed steps and their effects stay. Failed and undone steps run again, within the batch's last
+            budget.
+          </p>
           {unfinished > 0 && (
             <p class="warning">The batch also continues with its {countOf(unfinished, 'unfinished row')}.</p>
           )}

@@ -63,18 +63,19 @@ interface WorkbenchProps {
   readonly id: string;
   readonly agent: ChatAgent;
   readonly agents: readonly ChatAgent[];
-  /** The browser keeps the context and the tenant for new chats of this team. */
+  /** The browser keeps the context, the tenant and the choice to undo for the chats of this team. */
   readonly team: string;
 }
 
 function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
   const [contextKey, tenantKey] = [`cadre.context.${team}`, `cadre.tenant.${team}`];
+  const undoKey = `cadre.undo.${team}`;
   const [open, setOpen] = useState<OpenChat>();
   const [error, setError] = useState<PageError>();
   const [, setChanges] = useState(0);
   const [typed, setTyped] = useState(localStorage.getItem(contextKey) ?? '');
   const [tenant, setTenant] = useState(localStorage.getItem(tenantKey) ?? '');
-  const [undo, setUndo] = useState(false);
+  const [undo, setUndo] = useState(localStorage.getItem(undoKey) === 'true');
   const isWide = useIsWide();
   useEffect(() => {
     const show = (opened: OpenChat): void => {
@@ -148,8 +149,15 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
           />
           <span class="hint">The tenant, if your app sets one. For another tenant, start a new chat.</span>
           <label>
-            <input type="checkbox" checked={undo} onChange={() => setUndo(!undo)} /> Undo the turns that an
-            edit or a new answer replaces
+            <input
+              type="checkbox"
+              checked={undo}
+              onChange={({ currentTarget: { checked } }) => {
+                localStorage.setItem(undoKey, String(checked));
+                setUndo(checked);
+              }}
+            />{' '}
+            Undo the turns that an edit or a new answer replaces
           </label>
         </details>
         <details open={isWide}>

@@ -3,10 +3,13 @@ import type { FileUIPart } from 'ai';
 import type { JSX } from 'preact';
 import { type Dispatch, type StateUpdater, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Action } from '../parts/action';
+import { describeOldEffects } from './describe-old-effects';
 import { type Draft, EMPTY_DRAFT } from './send-draft';
 
 interface ComposerProps {
   readonly draft: Draft;
+  /** True if an edit undoes the turns that it replaces. */
+  readonly undo: boolean;
   readonly onChange: Dispatch<StateUpdater<Draft>>;
   /** Undefined while no message can be sent. */
   readonly onSend: (() => void) | undefined;
@@ -14,7 +17,7 @@ interface ComposerProps {
   readonly onStop: (() => Promise<void>) | undefined;
 }
 
-export function Composer({ draft, onChange, onSend, onStop }: ComposerProps): JSX.Element {
+export function Composer({ draft, undo, onChange, onSend, onStop }: ComposerProps): JSX.Element {
   const { text, files, replaces } = draft;
   const field = useRef<HTMLTextAreaElement>(null);
   const picker = useRef<HTMLInputElement>(null);
@@ -44,7 +47,7 @@ export function Composer({ draft, onChange, onSend, onStop }: ComposerProps): JS
     <div class="composer">
       {replaces !== undefined && (
         <p class="hint">
-          This edit replaces the message and all later ones.{' '}
+          This edit replaces the message and all later ones. {describeOldEffects(undo)}{' '}
           <button type="button" class="quiet" onClick={() => onChange(EMPTY_DRAFT)}>
             Cancel
           </button>
@@ -99,7 +102,7 @@ export function Composer({ draft, onChange, onSend, onStop }: ComposerProps): JS
           Attach files
         </button>
         {onStop && (
-          <Action kind="danger" run={onStop}>
+          <Action kind="danger" subject="stop" run={onStop}>
             Stop
           </Action>
         )}

@@ -9,12 +9,14 @@ import { jsonProblem } from '../data/json-problem';
 import { taskPath, threadPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { visibleText } from '../data/visible-text';
+import { Action } from '../parts/action';
 import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { RunAloneLink } from '../parts/run-alone-link';
 import { ParkedUndos, ThreadQuestions } from '../parts/thread-questions';
 import { Composer } from './composer';
+import { describeOldEffects } from './describe-old-effects';
 import { LiveMessage } from './live-message';
 import { type Message, type OpenChat, readText, transport } from './open-chat';
 import { type Draft, EMPTY_DRAFT, type TurnSettings, sendDraft, toDraft } from './send-draft';
@@ -61,6 +63,10 @@ export function Conversation({
     async () => (mayAsk ? call('chatQuestions', { id }) : []),
     `${mayAsk} ${waitsForOperator}`,
     QUESTIONS_INTERVAL,
+  );
+  // Approvals and browser tools of the turn are parts of its answer.
+  const cards = questions.filter(
+    ({ task, kind }) => kind === 'parked' || waitsForOperator || !task.startsWith('turn-'),
   );
 
   const send = async (sent: Draft): Promise<void> => {
@@ -117,14 +123,17 @@ export function Conversation({
                     </button>
                   )}
                   {message === last && message.role === 'assistant' && asked?.role === 'user' && !isOpen && (
-                    <button
-                      type="button"
-                      class="quiet"
-                      disabled={!canSend}
-                      onClick={() => void send(toDraft(asked))}
-                    >
-                      Answer again
-                    </button>
+                    <span class="answer-again">
+                      {describeOldEffects(settings.undo)}
+                      <Action
+                        kind="quiet"
+                        subject={`${message.id} again`}
+                        disabled={!canSend}
+                        run={() => send(toDraft(asked))}
+                      >
+                        Answer again
+                      </Action>
+                    </span>
                   )}
                 </LiveMessage>
               );
@@ -141,14 +150,8 @@ export function Conversation({
               The job <Link to={taskPath(job.id)}>{job.name}</Link> is {job.status}.
             </p>
           ))}
-          {/* Approvals and browser tools of the turn are parts of its answer. */}
-          <ThreadQuestions
-            questions={questions.filter(
-              ({ task, kind }) => kind === 'parked' || waitsForOperator || !task.startsWith('turn-'),
-            )}
-            onAnswer={reload}
-          />
-          <ParkedUndos threadKey={key} />
+          <ThreadQuestions questions={cards} onAnswer={reload} />
+          <ParkedUndos threadKey={key} shown={cards} />
           {refusal && <Failure failure={{ type: 'The message failed.', message: readError(refusal) }} />}
           {error && status !== 'failed' && (
             <>
@@ -167,6 +170,7 @@ export function Conversation({
       )}
       <Composer
         draft={draft}
+        undo={settings.undo}
         onChange={setDraft}
         onSend={canSend ? () => void send(draft) : undefined}
         onStop={isOpen ? () => transport.cancel(id) : undefined}

@@ -76,10 +76,12 @@ function Approval({ chat, call, id }: CallProps & { readonly id: string }): JSX.
         />
       </label>
       <div class="actions">
-        <Action kind="primary" run={() => respond(true)}>
+        <Action kind="primary" subject={`${id} yes`} run={() => respond(true)}>
           Approve
         </Action>
-        <Action run={() => respond(false)}>Refuse</Action>
+        <Action subject={`${id} no`} run={() => respond(false)}>
+          Refuse
+        </Action>
       </div>
     </article>
   );
@@ -113,12 +115,17 @@ function BrowserOutput({ chat, call }: CallProps): JSX.Element {
       <div class="actions">
         <Action
           kind="primary"
+          subject={`${chat.lastMessage?.id} ${call.toolCallId} output`}
           disabled={problem !== undefined}
           run={() => respond({ output: JSON.parse(text) })}
         >
           Return the output
         </Action>
-        <Action disabled={text.trim() === ''} run={() => respond({ state: 'output-error', errorText: text })}>
+        <Action
+          subject={`${chat.lastMessage?.id} ${call.toolCallId} error`}
+          disabled={text.trim() === ''}
+          run={() => respond({ state: 'output-error', errorText: text })}
+        >
           Report an error
         </Action>
       </div>

@@ -2,8 +2,27 @@
 import type { FeedItem, FeedRequest, PageApi, PageFailure, ResultsItem, ResultsRequest } from '../../api';
 import { parseVisible } from './visible-text';
 
-/** The functions that return one answer. */
-type Calls = Omit<PageApi, 'feed' | 'handleChat' | 'results'>;
+/** The functions that start or decide something. */
+type Changes = Pick<
+  PageApi,
+  | 'accept'
+  | 'answer'
+  | 'cancel'
+  | 'fork'
+  | 'operate'
+  | 'pauseSchedule'
+  | 'resolve'
+  | 'resume'
+  | 'retry'
+  | 'say'
+  | 'send'
+  | 'start'
+  | 'tryCall'
+  | 'undo'
+>;
+
+/** The other functions that return one answer. */
+type Calls = Omit<PageApi, keyof Changes | 'feed' | 'handleChat' | 'results'>;
 
 /** An error that the server reported, or that it cannot be reached. */
 export class PageError extends Error {
@@ -41,6 +60,17 @@ export async function call<Name extends keyof Calls>(
 ): Promise<Awaited<ReturnType<Calls[Name]>>> {
   const response = await post(name, request, signal);
   return parseVisible(await response.text()) as Awaited<ReturnType<Calls[Name]>>;
+}
+
+/** Calls a function that starts or decides something. Equal requests with the same key have one effect. */
+export async function change<Name extends keyof Changes>(
+  name: Name,
+  idempotencyKey: string,
+  request: Parameters<Changes[Name]>[0],
+  signal?: AbortSignal,
+): Promise<Awaited<ReturnType<Changes[Name]>>> {
+  const response = await post(name, { ...request, idempotencyKey }, signal);
+  return parseVisible(await response.text()) as Awaited<ReturnType<Changes[Name]>>;
 }
 
 /** Yields what happens in a task. Throws a {@link PageError} if the connection is lost. */

@@ -70,7 +70,7 @@ function initialText(kind: SchemaField['kind'], value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Returns the input. Leaves out empty fields, for which the schema has a default or reports that they are missing. */
+/** Returns the input. Leaves out empty fields, except a text or a list whose default the person has removed. */
 export function inputOf(
   fields: readonly SchemaField[],
   texts: Readonly<Record<string, string>>,
@@ -78,7 +78,8 @@ export function inputOf(
   return Object.fromEntries(
     fields.flatMap((field) => {
       const text = texts[field.name] ?? field.initial;
-      return text === '' ? [] : [[field.name, valueOf(field, text)]];
+      const mayBeEmpty = field.initial !== '' && (field.kind === 'text' || field.kind === 'lines');
+      return text === '' && !mayBeEmpty ? [] : [[field.name, valueOf(field, text)]];
     }),
   );
 }

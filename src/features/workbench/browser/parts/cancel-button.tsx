@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { displayStep } from '../../../../core/naming/display-names';
-import { call } from '../data/call';
+import { change } from '../data/call';
 import { Action } from './action';
 import { Dialog } from './dialog';
 
@@ -16,8 +16,8 @@ interface CancelButtonProps {
 /** Cancels a task, a batch or one call after a confirmation. */
 export function CancelButton({ id, step, effect }: CancelButtonProps): JSX.Element {
   const [asks, setAsks] = useState(false);
-  const cancel = async (): Promise<void> => {
-    await call('cancel', step === undefined ? { id } : { id, step });
+  const cancel = async (key: string): Promise<void> => {
+    await change('cancel', key, step === undefined ? { id } : { id, step });
     setAsks(false);
   };
   return (

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Step } from '../../../../core/task/plan';
 import type { TaskState } from '../../../../core/event-log/state';
-import { call } from '../data/call';
+import { call, change } from '../data/call';
 import { go, taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Action } from './action';
@@ -40,16 +40,16 @@ export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps
   const [goal, setGoal] = useState(state.goal);
   /** Undefined if a field has an invalid value. */
   const [changes, setChanges] = useState<Readonly<Record<string, unknown>> | undefined>({});
-  const fork = async (): Promise<void> => {
+  const fork = async (key: string): Promise<void> => {
     const overrides = { ...changes, ...(goal === state.goal ? {} : { goal }) };
-    const forked = await call('fork', { id, number, overrides });
+    const forked = await change('fork', key, { id, number, overrides });
     onClose();
     go(taskPath(forked.id));
   };
   const ready = preview !== undefined && error === undefined;
   return (
     <Dialog title={`Fork after event ${number}`} onClose={onClose}>
-      <p>The fork is a new task. This task does not change.</p>
+      <p>The fork is a new task. This task does not change, and its effects stay.</p>
       {ready && <ForkSummary preview={preview} />}
       {error !== undefined && (
         <p class="problem" role="alert">

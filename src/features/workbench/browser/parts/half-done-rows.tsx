@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatHalfDone, needsUndo } from '../../../batch/format/rows';
-import { call } from '../data/call';
+import { call, change } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Action } from './action';
@@ -31,8 +31,8 @@ export function HalfDoneRows({
     `${id} ${stopped} ${undos}`,
     INTERVAL,
   );
-  const undo = async (): Promise<void> => {
-    await call('cancel', { id, undo: true });
+  const undo = async (key: string): Promise<void> => {
+    await change('cancel', key, { id, undo: true });
     setUndos(undos + 1);
     setAsks(false);
   };

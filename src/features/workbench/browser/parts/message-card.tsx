@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call } from '../data/call';
+import { change } from '../data/call';
 import { jsonProblem } from '../data/json-problem';
 import { localTime } from '../data/local-time';
 import type { TaskModel } from '../data/task-model';
@@ -46,7 +46,7 @@ export function MessageCard({ model, name, until }: MessageCardProps): JSX.Eleme
         <Action
           kind="primary"
           disabled={problem !== undefined || isUnread}
-          run={() => call('send', { id: model.id, name, data: JSON.parse(json) as unknown })}
+          run={(key) => change('send', key, { id: model.id, name, data: JSON.parse(json) as unknown })}
         >
           Send the message
         </Action>

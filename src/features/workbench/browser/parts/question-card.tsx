@@ -14,7 +14,7 @@ import { ANSWERS } from '../../../../core/task/approval';
 import type { Resolution } from '../../../../core/saga/compensation-stack';
 import { displayAgent, displayMessage, displayStep } from '../../../../core/naming/display-names';
 import { type FailureInfo, fixFor } from '../../../../core/errors/failures';
-import { call } from '../data/call';
+import { call, change } from '../data/call';
 import { localTime } from '../data/local-time';
 import { usePolled } from '../data/use-polled';
 import { usePersonName } from '../data/use-person-name';
@@ -56,8 +56,8 @@ function Answer({ task: id, question, onAnswer }: AnswerProps): JSX.Element {
   const [note, setNote] = useState('');
   const [text, setText] = useState('');
   const options = question.kind === 'approval' ? ANSWERS : question.options;
-  const send = async (answer: string): Promise<void> => {
-    await call('answer', { id, step, answer, hash, note, by: name });
+  const send = async (key: string, answer: string): Promise<void> => {
+    await change('answer', key, { id, step, answer, hash, note, by: name });
     onAnswer?.();
   };
   return (
@@ -100,7 +100,8 @@ function Answer({ task: id, question, onAnswer }: AnswerProps): JSX.Element {
               : index === 0
                 ? { kind: 'primary' }
                 : {})}
-            run={() => send(option)}
+            subject={`${id} ${step} ${hash} ${index}`}
+            run={(key) => send(key, option)}
           >
             {options === undefined ? 'Send the answer' : labelOf(option, question.kind)}
           </Action>
@@ -163,10 +164,10 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
     async () => (hash === '' ? [] : call('changedCalls', { id })),
     `${id} ${step} ${hash}`,
   );
-  const decide = async (how: Resolution): Promise<void> => {
+  const decide = async (key: string, how: Resolution): Promise<void> => {
     await (how === 'accept'
-      ? call('accept', { id, step, hash, note })
-      : call('resolve', { id, step, how, note }));
+      ? change('accept', key, { id, step, hash, note })
+      : change('resolve', key, { id, step, how, note }));
     onAnswer?.();
   };
   const fix = fixFor(failure.type, { task: id, step });
@@ -193,13 +194,21 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
           // The person must have seen the changes.
           const lacksCalls = how === 'accept' && calls.length === 0;
           return (
-            <Action key={how} run={() => decide(how)} disabled={lacksNote || lacksCalls}>
+            <Action
+              key={how}
+              subject={`${id} ${step} ${hash} ${how}`}
+              run={(key) => decide(key, how)}
+              disabled={lacksNote || lacksCalls}
+            >
               {label} <small>{meaning}</small>
             </Action>
           );
         })}
       </div>
-      <p class="faint">Everything but another try needs a note that says why.</p>
+      <p class="faint">
+        {!undoing && !question.isSave && 'If you try again, the effects of earlier attempts stay. '}
+        Everything but another try needs a note that says why.
+      </p>
     </>
   );
 }

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { suggestLimit } from '../../../../core/budget/account';
 import { type Budget, taskAccount } from '../../../../core/budget/budget';
 import type { TaskState } from '../../../../core/event-log/state';
-import { call } from '../data/call';
+import { change } from '../data/call';
 import { go, taskPath } from '../data/route';
 import { Action } from './action';
 import { Dialog } from './dialog';
@@ -26,14 +26,16 @@ export function ResumeDialog({ id, state, onClose }: ResumeDialogProps): JSX.Ele
   const budget = state.budget?.given ?? {};
   const short = state.phase.kind === 'failed' ? state.phase.failure.short : undefined;
   const isOwn = short?.account === taskAccount(state.root) && LIMITS.some(([field]) => field === short.limit);
-  const [raised, setRaised] = useState<Budget>(isOwn ? { [short.limit]: suggestLimit(short) } : {});
-  const resume = async (): Promise<void> => {
-    const resumed = await call('resume', { id, budget: raised });
+  const suggested: Budget = isOwn ? { [short.limit]: suggestLimit(short) } : {};
+  const [raised, setRaised] = useState(suggested);
+  const resume = async (key: string): Promise<void> => {
+    const resumed = await change('resume', key, { id, budget: raised });
     onClose();
     go(taskPath(resumed.id));
   };
   return (
     <Dialog title="Resume with a larger budget" onClose={onClose}>
+      <p>Completed steps do not run again, and their effects stay.</p>
       <p>The limits count everything that the task has used since its start.</p>
       {isOwn && (
         <p>
@@ -49,7 +51,8 @@ export function ResumeDialog({ id, state, onClose }: ResumeDialogProps): JSX.Ele
             type="number"
             min={budget[field]}
             step={field === 'money' ? 'any' : 1}
-            value={raised[field] ?? budget[field]}
+            required
+            defaultValue={String(suggested[field] ?? budget[field])}
             onInput={({ currentTarget }) => setRaised({ ...raised, [field]: Number(currentTarget.value) })}
           />
         </label>

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SaidMessage } from '../../../../client/task/say';
-import { call } from '../data/call';
+import { change } from '../data/call';
 import { Action } from './action';
 
 const STATUS_WORDS: Record<SaidMessage['status'], string> = {
@@ -13,9 +13,9 @@ const STATUS_WORDS: Record<SaidMessage['status'], string> = {
 export function SayForm({ id, step }: { readonly id: string; readonly step: string }): JSX.Element {
   const [text, setText] = useState('');
   const [status, setStatus] = useState<SaidMessage['status']>();
-  const send = async (): Promise<void> => {
+  const send = async (key: string): Promise<void> => {
     setStatus(undefined);
-    setStatus((await call('say', { id, step, text })).status);
+    setStatus((await change('say', key, { id, step, text })).status);
     setText('');
   };
   return (

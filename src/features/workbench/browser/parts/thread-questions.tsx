@@ -11,10 +11,19 @@ interface ThreadQuestionsProps {
   readonly onAnswer: () => void;
 }
 
+interface ParkedUndosProps {
+  readonly threadKey: string;
+  /** The questions that already have a card. */
+  readonly shown: readonly InboxItem[];
+}
+
 /** The failed undos of a thread. Their turns may be replaced, so no message shows them. */
-export function ParkedUndos({ threadKey: key }: { readonly threadKey: string }): JSX.Element {
+export function ParkedUndos({ threadKey: key, shown }: ParkedUndosProps): JSX.Element {
   const { value = [], reload } = usePolled(() => call('parkedUndos', { key }), key, UNDOS_INTERVAL);
-  return <ThreadQuestions questions={value} onAnswer={reload} />;
+  const undos = value.filter(
+    ({ task, step }) => !shown.some((one) => one.task === task && one.step === step),
+  );
+  return <ThreadQuestions questions={undos} onAnswer={reload} />;
 }
 
 /** The open questions of a turn or a job. */

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatItem, formatStaying, listWarnings } from '../../../undo/format/preview';
-import { call } from '../data/call';
+import { call, change } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { Action } from './action';
 import { Commands } from './commands';
@@ -18,8 +18,8 @@ interface UndoButtonProps {
 /** Undoes a completed task or batch, after showing what will be undone and what will stay. */
 export function UndoButton({ id, label = 'Undo…', onStart }: UndoButtonProps): JSX.Element {
   const [asks, setAsks] = useState(false);
-  const start = async (): Promise<void> => {
-    const undo = await call('undo', { id });
+  const start = async (key: string): Promise<void> => {
+    const undo = await change('undo', key, { id });
     setAsks(false);
     onStart(undo.id);
   };
@@ -37,7 +37,13 @@ export function UndoButton({ id, label = 'Undo…', onStart }: UndoButtonProps):
   );
 }
 
-function Preview({ id, start }: { readonly id: string; readonly start: () => Promise<void> }): JSX.Element {
+function Preview({
+  id,
+  start,
+}: {
+  readonly id: string;
+  readonly start: (key: string) => Promise<void>;
+}): JSX.Element {
   const { value: preview, error } = usePolled(() => call('undoPreview', { id }), id);
   if (error !== undefined) return <Failure failure={error} />;
   if (preview === undefined) return <p class="faint">Reading…</p>;

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import type { BreakerStatus } from '../../../../client/breaker/breakers';
 import type { BreakerCommandKind } from '../../../../core/breaker/report';
 import { NEXT, formatProbe, stateWord, whyLine } from '../../../../format/breaker';
-import { call } from '../data/call';
+import { change } from '../data/call';
 import type { Polled } from '../data/use-polled';
 import { Action } from '../parts/action';
 import { Failure } from '../parts/failure';
@@ -18,8 +18,8 @@ export const BREAKER_TONES = {
 
 export function Breakers({ polled }: { readonly polled: Polled<readonly BreakerStatus[]> }): JSX.Element {
   const { value: breakers, error, reload } = polled;
-  const operate = async (key: string, how: BreakerCommandKind): Promise<void> => {
-    await call('operate', { key, how, note: 'from the workbench' });
+  const operate = async (idempotencyKey: string, key: string, how: BreakerCommandKind): Promise<void> => {
+    await change('operate', idempotencyKey, { key, how, note: 'from the workbench' });
     reload();
   };
   return (
@@ -44,7 +44,7 @@ export function Breakers({ polled }: { readonly polled: Polled<readonly BreakerS
               {state.phase.kind === 'closed' && <RecentCalls window={state.phase.window} />}
               <div class="actions">
                 {NEXT[kind].map(([how, effect]) => (
-                  <Action key={how} run={() => operate(key, how)}>
+                  <Action key={how} run={(idempotencyKey) => operate(idempotencyKey, key, how)}>
                     {how} <small>{effect}</small>
                   </Action>
                 ))}

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { type ScheduleStatus, scheduleWarning } from '../../../../core/time/schedule';
-import { call } from '../data/call';
+import { call, change } from '../data/call';
 import { localTime } from '../data/local-time';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
@@ -20,8 +20,8 @@ const BADGES = {
 
 export function Schedules(): JSX.Element {
   const { value: schedules, error, reload } = usePolled(() => call('schedules'), 'schedules', INTERVAL);
-  const toggle = async ({ task, state }: ScheduleStatus): Promise<void> => {
-    await call('pauseSchedule', { task, paused: state === 'active' });
+  const toggle = async (key: string, { task, state }: ScheduleStatus): Promise<void> => {
+    await change('pauseSchedule', key, { task, paused: state === 'active' });
     reload();
   };
   return (
@@ -48,7 +48,9 @@ export function Schedules(): JSX.Element {
             )}
             {warning !== undefined && <p class="warning">{warning}</p>}
             {state !== 'notApplied' && (
-              <Action run={() => toggle(schedule)}>{state === 'active' ? 'Pause' : 'Resume'}</Action>
+              <Action key={state} run={(key) => toggle(key, schedule)}>
+                {state === 'active' ? 'Pause' : 'Resume'}
+              </Action>
             )}
           </div>
         );

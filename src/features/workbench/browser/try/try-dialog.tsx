@@ -6,7 +6,8 @@ import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { dollars } from '../../../../format/usage';
 import type { CallRef } from '../../../rehearsal/call/types';
 import type { TryRequest } from '../../try-api';
-import { type PageError, call } from '../data/call';
+import { type PageError, call, change } from '../data/call';
+import { useIdempotencyKey } from '../data/use-idempotency-key';
 import { usePolled } from '../data/use-polled';
 import { Dialog } from '../parts/dialog';
 import { Failure } from '../parts/failure';
@@ -29,6 +30,7 @@ export function TryDialog({ tried: ref, onClose }: TryDialogProps): JSX.Element 
   const [running, setRunning] = useState<AbortController>();
   const [failure, setFailure] = useState<PageError>();
   const [tries, setTries] = useState<readonly FinishedTry[]>([]);
+  const [key, renewKey] = useIdempotencyKey();
   useEffect(() => () => running?.abort(), [running]);
 
   const provider = model?.split('/')[0] ?? preview?.provider ?? '';
@@ -44,10 +46,12 @@ export function TryDialog({ tried: ref, onClose }: TryDialogProps): JSX.Element 
     setRunning(controller);
     setFailure(undefined);
     try {
-      const result = await call('tryCall', request, controller.signal);
+      const result = await change('tryCall', key, request, controller.signal);
       setTries((earlier) => [{ request, result }, ...earlier]);
+      renewKey();
     } catch (thrown) {
-      if (!controller.signal.aborted) setFailure(thrown as PageError);
+      if (controller.signal.aborted) renewKey();
+      else setFailure(thrown as PageError);
     }
     setRunning(undefined);
     reload();

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { duration } from '../../../../format/units';
-import { call } from '../data/call';
+import { call, change } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';
@@ -40,7 +40,7 @@ export function InboxView(): JSX.Element {
             <article class="question">
               <h2>The task was terminated, and blocks its queue</h2>
               <div class="actions">
-                <Action kind="primary" run={() => call('resume', { id: item.task }).then(reload)}>
+                <Action kind="primary" run={(key) => change('resume', key, { id: item.task }).then(reload)}>
                   Complete or undo its steps
                 </Action>
               </div>

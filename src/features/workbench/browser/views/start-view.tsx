@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { TeamInfo } from '../../api';
 import type { AgentForm } from '../../start-api';
 import { parseContext } from '../chat/parse-context';
-import { type PageError, call } from '../data/call';
+import { type PageError, call, change } from '../data/call';
 import { agentFormId, go, taskPath } from '../data/route';
 import { type SchemaField, inputOf, jsonOrText, makeSingleField, schemaFields } from '../data/schema-fields';
 import { usePolled } from '../data/use-polled';
@@ -19,7 +19,7 @@ import { omitUndefined } from '../../../../core/values/omit-undefined';
 export function StartView(props: { readonly chosen: string | undefined }): JSX.Element {
   const { value: team, error } = usePolled(() => call('team'), 'team');
   return (
-    <main class="start">
+    <main class="start" data-form>
       <header class="head">
         <h1>New task</h1>
       </header>
@@ -84,8 +84,8 @@ function GoalForm(): JSX.Element {
   const [goal, setGoal] = useState('');
   const [docs, setDocs] = useState('');
   const [budget, setBudget] = useState<Budget>();
-  const start = async (): Promise<void> => {
-    const { id } = await call('start', {
+  const start = async (key: string): Promise<void> => {
+    const { id } = await change('start', key, {
       goal,
       ...(docs === '' ? {} : { docs }),
       ...omitUndefined({ budget }),
@@ -122,7 +122,6 @@ interface InputFormProps {
 function InputForm({ kind, form }: InputFormProps): JSX.Element {
   const single = makeSingleField(form.input);
   const fields = single === undefined ? schemaFields(form.input) : [single];
-  const [idempotencyKey] = useState(() => crypto.getRandomValues(new Uint32Array(4)).join('-'));
   const [scope, setScope] = useState<TypedScope>({ context: '', tenant: '' });
   const { context, problem: contextProblem } = parseContext(scope.context);
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
@@ -130,13 +129,13 @@ function InputForm({ kind, form }: InputFormProps): JSX.Element {
   const [pending, setPending] = useState<Readonly<Record<string, boolean>>>({});
   const [problems, setProblems] = useState<PageError['fields']>([]);
   const [budget, setBudget] = useState<Budget>();
-  const start = async (): Promise<void> => {
+  const start = async (key: string): Promise<void> => {
     const values = fields && inputOf(fields, texts);
     const input = single === undefined ? (values ?? jsonOrText(json)) : values?.[single.name];
-    const target = kind === 'task' ? { task: form.name } : { agent: form.name, idempotencyKey };
+    const target = kind === 'task' ? { task: form.name } : { agent: form.name };
     const options = omitUndefined({ budget, context, tenant: scope.tenant.trim() || undefined });
     try {
-      const { id } = await call('start', { ...target, input, ...options });
+      const { id } = await change('start', key, { ...target, input, ...options });
       go(taskPath(id));
     } catch (error) {
       setProblems((error as PageError).fields);
@@ -226,6 +225,7 @@ function Field({ field, text, problem, onChange, onPending }: FieldProps): JSX.E
         <input
           type={kind}
           step="any"
+          placeholder={field.initial}
           value={text}
           onInput={({ currentTarget }) => onChange(currentTarget.value)}
         />

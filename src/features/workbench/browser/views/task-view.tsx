@@ -10,7 +10,7 @@ import { usageOf } from '../../../../core/task/usage';
 import { duration } from '../../../../format/units';
 import { formatUsage } from '../../../../format/usage';
 import type { TaskFacts } from '../../api';
-import { call } from '../data/call';
+import { change } from '../data/call';
 import { go, taskPath } from '../data/route';
 import type { TaskModel } from '../data/task-model';
 import { useTask } from '../data/use-task';
@@ -288,8 +288,8 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
         {live && phase.kind === 'terminated' && needsResume(state) && (
           <Action
             kind="primary"
-            run={async () => {
-              const resumed = await call('resume', { id });
+            run={async (key) => {
+              const resumed = await change('resume', key, { id });
               go(taskPath(resumed.id));
             }}
           >

@@ -83,7 +83,7 @@ export function ThreadView({ threadKey: key }: { readonly threadKey: string }): 
           );
         })}
       </ol>
-      <ParkedUndos threadKey={chat.key} />
+      <ParkedUndos threadKey={chat.key} shown={questions} />
       {/* The turn of a notice has no message until it ends. */}
       {messages.every(({ turn }) => turn !== open[0]) && showQuestions(open[0])}
       {jobs.length > 0 && (
