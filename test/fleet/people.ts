@@ -228,7 +228,7 @@ export class People {
     const dossier = this.world.dossier(context.user.id);
     // The id of a step in a called task has a prefix.
     const own = step.replace(/^section\./, '');
-    // A late undo ends by itself after the fault.
+    // A late undo ends automatically after the fault.
     if (question.kind === 'parked' && question.options.join() === 'release') return;
     if (question.kind === 'parked') {
       if (!question.text.includes('It is unknown whether the effect') || question.undoing)

@@ -1421,6 +1421,86 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'the workbench ignores a click on a button that has moved under the pointer',
+    file: 'src/features/workbench/browser/data/pointer-aim.ts',
+    text: 'aim.target !== target',
+    replacement: 'false',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'a button that has moved under the pointer takes no click, and a double click counts once',
+    },
+  },
+  {
+    title: 'the workbench counts a double click once',
+    file: 'src/features/workbench/browser/data/pointer-aim.ts',
+    text: 'event.detail > 1',
+    replacement: 'false',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'a button that has moved under the pointer takes no click, and a double click counts once',
+    },
+  },
+  {
+    title: 'the workbench starts one task for a repeated request',
+    file: 'src/features/workbench/server/team-api.ts',
+    text: 'const id = idempotencyKey ?',
+    replacement: 'const id = false ?',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'a start whose response is lost starts one task, also after a restart of the server',
+    },
+  },
+  {
+    title: 'the workbench answers a repeated request without running it',
+    file: 'src/features/workbench/server/idempotency.ts',
+    text: 'if (kept !== undefined) return kept;',
+    replacement: '',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'a fork whose response is lost starts one task',
+    },
+  },
+  {
+    title: 'the workbench sends a repeated message once',
+    file: 'src/features/workbench/server/idempotency.ts',
+    text: '{ id: inputHash(request) }',
+    replacement: '{}',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'equal messages with one key count once',
+    },
+  },
+  {
+    title: 'a form of the workbench drops no unreadable limit',
+    file: 'src/features/workbench/browser/parts/action.tsx',
+    text: 'checkFields(button);',
+    replacement: '',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'a form refuses a number that it cannot read, and keeps a text that was emptied',
+    },
+  },
+  {
+    title: "the workbench's choice to undo survives navigation",
+    file: 'src/features/workbench/browser/chat/chat-view.tsx',
+    text: "localStorage.getItem(undoKey) === 'true'",
+    replacement: 'false',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'a new answer says whether old effects stay, and the choice to undo survives navigation',
+    },
+  },
+  {
+    title: 'the workbench shows the failed undo of a stopped turn',
+    file: 'src/features/workbench/server/team-threads.ts',
+    text: "(item.kind === 'parked' && item.undoing)",
+    replacement: 'false',
+    test: {
+      file: 'test/features/workbench/server/chat.test.ts',
+      title: 'the failed undo of a stopped turn shows in its chat, its thread and the list of threads',
+    },
+  },
+  {
     title: 'a missing object fails the condition of a write to the ledger',
     file: 'src/storage/s3/s3-bucket.ts',
     text: "&& 'if-match' in condition) return undefined;",

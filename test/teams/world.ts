@@ -322,7 +322,7 @@ export class World {
   private async answerPerson({ task, step, question, idempotencyKey }: QuestionEvent): Promise<void> {
     if (this.questions.has(idempotencyKey)) return;
     this.questions.add(idempotencyKey);
-    // An undo that is only slow ends by itself.
+    // An undo that is only slow ends without a person.
     if (question.kind === 'parked' && question.options.join() === 'release') return;
     if (question.kind === 'parked' && question.undoing) return this.retryUndo(task, step);
     if (question.kind === 'parked' && question.text.includes('"herald"')) {

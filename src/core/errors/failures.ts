@@ -109,7 +109,7 @@ export const FAILURES = {
   },
   UndoLate: {
     retryable: false,
-    fix: 'Repair the service that the compensation calls. The task then continues by itself. If the undo cannot overwrite later work, run `cadre saga resolve ID STEP release`.',
+    fix: 'Repair the service that the compensation calls. The task then continues automatically. If the undo cannot overwrite later work, run `cadre saga resolve ID STEP release`.',
   },
   RecordsMissing: {
     retryable: false,

@@ -5,7 +5,7 @@ import { type Compensation, type StackEntry, findCompensation } from './compensa
 
 /** The advice next to a failed compensation that {@link mayBeOutage}. */
 export const TIMED_UNDO_ADVICE =
-  'Cadre may try this undo again by itself for three days, so skip it before you undo the step by hand.';
+  'Cadre may try this undo again for three days, so skip it before you undo the step by hand.';
 
 /** Returns false if only a person can help after this failure of a compensation. */
 export function mayBeOutage({ type, final, needsPerson }: FailureInfo): boolean {

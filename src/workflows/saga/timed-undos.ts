@@ -33,7 +33,7 @@ interface Watched {
 const OF_TASKS = new WeakMap<TaskRecord, TimedUndos>();
 
 export class TimedUndos {
-  /** By `entryKey`, in the order of their next tries. */
+  /** The compensations by `entryKey`, in the order of their next tries. */
   private readonly watched = new Map<string, Watched>();
   private isActive = false;
   private running: StackEntry | undefined;
