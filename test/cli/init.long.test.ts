@@ -109,6 +109,7 @@ test('cadre init writes a self-contained project if Cadre is not installed', asy
       readFileSync(join(project, 'Dockerfile'), 'utf8'),
     );
     expect(readFileSync(join(project, '.dockerignore'), 'utf8')).toContain('**/.env\n');
+    expect(readFileSync(join(project, '.gitignore'), 'utf8')).toContain('\n.env.*\n');
 
     // An existing manifest may not list Cadre.
     const again = await cli.run(['init', project]);
