@@ -10,14 +10,19 @@ type Load = () => object;
 /** Jest defines this name in each module. */
 declare const jest: unknown;
 
-/** False in browsers, and in the workflow sandbox, which shares only modules that it has loaded at its start. */
-const IS_NODE = (globalThis as { process?: Partial<NodeJS.Process> }).process?.versions?.node !== undefined;
+/**
+ * False in browsers, and in the workflow sandbox, which shares only modules that it has loaded at its start. Also false in
+ * worker threads, because the default shell forbids loading modules while a command runs.
+ */
+const IS_MAIN_THREAD =
+  (globalThis as { process?: Partial<NodeJS.Process> }).process?.getBuiltinModule?.('node:worker_threads')
+    .isMainThread === true;
 
 /**
  * Jest refuses to load modules after a test file has ended, and duplicates them after `resetModules`.
  * `cadre build lambda` loads a function once to check that nothing is missing.
  */
-let isDeferring = IS_NODE && typeof jest === 'undefined' && builtFunction === undefined;
+let isDeferring = IS_MAIN_THREAD && typeof jest === 'undefined' && builtFunction === undefined;
 const pending = new Set<Load>();
 let lastFailure: unknown;
 
