@@ -18,7 +18,7 @@ jest.setTimeout(120_000);
 const RIGHT = { encryptionKeys: key('one', 1) };
 const WRONG = { encryptionKeys: key('one', 2) };
 const ROTATED = { encryptionKeys: `${key('two', 3)},${key('one', 1)}` };
-const gates = new Gates();
+let gates = new Gates();
 const waiting = new Set<string>();
 const seen: { attempt: number; checkpoint: unknown }[] = [];
 const text = { input: z.string(), output: z.string() };
@@ -88,7 +88,10 @@ const say = defineTask({
   input: z.string(),
   run: (input, { call }) => call(echo, input),
 });
-afterEach(() => gates.openAll());
+afterEach(() => {
+  gates.openAll();
+  gates = new Gates();
+});
 const stage = useStage({ agents: [echo, fails, rambles, resumes, thinks], tasks: [say, ask] });
 let model: ScriptedModel;
 
