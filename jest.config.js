@@ -38,7 +38,7 @@ module.exports = {
     '^.+\\.ts$': [
       '@swc/jest',
       {
-        jsc: { parser: { syntax: 'typescript' }, target: 'es2022' },
+        jsc: { parser: { syntax: 'typescript' }, target: 'esnext' },
         module: { type: 'commonjs' },
         sourceMaps: 'inline',
       },

@@ -3,7 +3,7 @@
  * terminal, in CI and in a README.
  */
 import { styleText } from 'node:util';
-import type stringWidth from 'string-width';
+import type * as stringWidth from 'string-width';
 import { isRecord } from '../core/values/json';
 import { escapeBidi } from '../core/text/escape-bidi';
 
@@ -72,7 +72,7 @@ export class Output {
 
 /** Aligns rows in columns, also with wide characters and styles. The last column is not padded. */
 export function table(rows: readonly (readonly string[])[]): string[] {
-  const measure = require('string-width') as typeof stringWidth;
+  const measure = (require('string-width') as typeof stringWidth).default;
   const shown = rows.map((row) => row.map(escapeBidi));
   const widths: number[] = [];
   for (const row of shown) {

@@ -18,7 +18,7 @@ export const PEER_RANGES: Readonly<Record<string, Range>> = {
   'just-bash': '~3.6.0',
   mammoth: '^1.13.0',
   pg: '^8.13.0',
-  unpdf: '^1.7.0',
+  unpdf: '^3.1.0',
 };
 
 /** Throws a failure of `type` if the installed version is unsupported. `subject` begins the message. */

@@ -58,6 +58,5 @@ test('the packages of the AI SDK share their dependencies', () => {
   const nested = Object.entries(jest.requireActual<Lock>('../../package-lock.json').packages)
     .filter(([place, { dev }]) => dev !== true && place.includes('/node_modules/@ai-sdk/'))
     .map(([place]) => place);
-  // The Anthropic provider is newer than the others, because Claude Fable 5.2 needs it.
-  expect(nested).toEqual(['node_modules/@ai-sdk/anthropic/node_modules/@ai-sdk/provider-utils']);
+  expect(nested).toEqual([]);
 });

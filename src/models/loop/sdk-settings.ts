@@ -120,6 +120,7 @@ export const TOOL_FIELDS = {
   toModelOutput: 'honoured',
   type: 'honoured',
   onInputDelta: ONLY_IN_STREAM,
+  replay: { warned: "the tool's `effect` decides whether an interrupted call runs again", if: Boolean },
   needsApproval: { refused: RUN_BY_PROVIDER, if: (rule, tool) => rule !== false && isRunByProvider(tool) },
 } satisfies Table<AiTool>;
 

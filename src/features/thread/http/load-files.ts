@@ -80,7 +80,7 @@ async function fetchFile(
       413,
       `The file ${shownJson(name)} is too large. Expected up to ${maxMessageBytes} bytes per message, and ${FILE_MAXIMUM_BYTES} per file.`,
     );
-  return new File([body], name, { type: mediaType ?? headers['content-type'] ?? '' });
+  return new File([new Uint8Array(body)], name, { type: mediaType ?? headers['content-type'] ?? '' });
 }
 
 function admit(url: URL, origins: readonly string[]): Admission {

@@ -156,7 +156,7 @@ describe('a package that is not installed', () => {
     const missing = () => Promise.reject(Object.assign(new Error('Cannot find it'), { code }));
     expect(await optionalPackage('unpdf', missing)).toEqual({
       kind: 'skipped',
-      problem: 'requires the package unpdf: npm install "unpdf@^1.7.0"',
+      problem: 'requires the package unpdf: npm install "unpdf@^3.1.0"',
       passing: true,
     });
   });

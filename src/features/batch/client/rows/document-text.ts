@@ -62,7 +62,7 @@ async function pdfText(bytes: Buffer, { name, warn }: Source): Promise<string> {
     if (empty.length > 0) warn(`${name} has pages without text, which may be scans: ${firstFew(empty)}`);
     return text;
   } finally {
-    await pdf.destroy();
+    await pdf.loadingTask.destroy();
   }
 }
 

@@ -45,7 +45,7 @@ async function readPages(
     if (unread > 0) flaws.push(`${unread} pages after page ${pages} are not read`);
     return { kind: 'read', blocks, ...(flaws.length > 0 ? { flaw: flaws.join('; ') } : {}) };
   } finally {
-    await pdf.destroy();
+    await pdf.loadingTask.destroy();
   }
 }
 
