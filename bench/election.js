@@ -121,7 +121,7 @@ async function runTrial({ team, client }, { cause, mend, withCache = false }) {
 
 /** Starts tasks until one is planned in a later term. Returns that task and the time of each plan. */
 async function nextLeadersPlan(client, term) {
-  for (const plannedAt = []; ; ) {
+  for (const plannedAt = []; ;) {
     const task = await client.start(input);
     const termOfIt = await termOfPlan(task);
     plannedAt.push(performance.now());

@@ -89,7 +89,7 @@ class Team {
 
   /** Like `settled`, but also waits until the leader has the election in its workflow cache. */
   async settledWithCache() {
-    for (const deadline = Date.now() + PATIENCE; Date.now() < deadline; ) {
+    for (const deadline = Date.now() + PATIENCE; Date.now() < deadline;) {
       const held = await this.settled();
       if ((await this.electionWorker()) === held.leader.identity) return held;
       await this.moveElection();

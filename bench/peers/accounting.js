@@ -64,7 +64,7 @@ function processes() {
 function descendants(pid) {
   const all = [...processes().values()];
   const found = [];
-  for (let level = [pid]; level.length > 0; ) {
+  for (let level = [pid]; level.length > 0;) {
     level = all.filter(({ parent }) => level.includes(parent)).map((process) => process.pid);
     found.push(...level);
   }

@@ -68,7 +68,7 @@ async function startWithDefaults(binary, port, file) {
 
 /** Waits for the namespace, which may be ready slightly later than the port. */
 async function serving({ workflowService }) {
-  for (const deadline = Date.now() + START_TIMEOUT; ; ) {
+  for (const deadline = Date.now() + START_TIMEOUT; ;) {
     try {
       return await workflowService.describeNamespace({ namespace: 'default' });
     } catch (error) {

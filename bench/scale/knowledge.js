@@ -125,7 +125,7 @@ class Team {
 
   /** Returns the number of events in all of the team's workflows, once it no longer changes. */
   async countEvents() {
-    for (let last; ; ) {
+    for (let last; ;) {
       await delay(QUIET);
       let events = 0;
       for await (const run of this.workflows.list({ query: `TaskQueue = "${this.cadre}"` })) {

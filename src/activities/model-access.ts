@@ -10,9 +10,7 @@ interface ModelV4 {
 
 /** `provider/model`, or a language model of AI SDK 6 or 7. */
 export type LanguageModelOption =
-  | string
-  | LanguageModelV3
-  | (ModelV4 & { readonly doGenerate: unknown; readonly doStream: unknown });
+  string | LanguageModelV3 | (ModelV4 & { readonly doGenerate: unknown; readonly doStream: unknown });
 
 /** `provider/model`, or an embedding model of AI SDK 6 or 7. */
 export type EmbeddingModelOption = string | EmbeddingModelV3 | (ModelV4 & { readonly doEmbed: unknown });

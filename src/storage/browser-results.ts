@@ -6,9 +6,7 @@ import { type Owner, ownerFolder } from './owner-folder';
 import { fromRecord, toRecord } from './records/record-list';
 
 export type BrowserResult =
-  | { readonly output: unknown }
-  | { readonly error: string }
-  | { readonly refusal: string };
+  { readonly output: unknown } | { readonly error: string } | { readonly refusal: string };
 
 export const RESULT_MAXIMUM_BYTES = 1024 * 1024;
 

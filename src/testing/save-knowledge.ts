@@ -52,7 +52,7 @@ export class LocalSaves {
   async takeBack(state: TaskState, selected: SaveSelection): Promise<void> {
     const request = takeBackRequest(state, selected);
     if (request === undefined) return;
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const outcome = await takeBackSaves(this.dependencies, { ...request, from });
       if ('notTakenBack' in outcome) throw toError(outcome.notTakenBack);
       if ('takenBack' in outcome) return;

@@ -150,7 +150,7 @@ class BudgetRun {
   private async runUntilStored(whole: CancellationScope): Promise<void> {
     let isCancelled = false;
     whole.cancelRequested.catch(() => (isCancelled = true));
-    for (let wait = CHECK_INTERVAL; ; ) {
+    for (let wait = CHECK_INTERVAL; ;) {
       await sleepOrUntil(wait, 'closes if idle', () => isCancelled || this.isLong());
       await condition(allHandlersFinished);
       if (this.isLong()) await this.continueAsNew();

@@ -23,7 +23,7 @@ function activity(attempt: number, runId: string): AttemptScope {
 }
 
 function block(milliseconds: number): void {
-  for (const end = Date.now() + milliseconds; Date.now() < end; );
+  for (const end = Date.now() + milliseconds; Date.now() < end;);
 }
 
 test('an agent that blocked for too long does not run again, and later attempts return its result', async () => {

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { fitJson } from '../../src/activities/telemetry/fit-json';
 import { cases } from '../support/size';
 
-test('any value becomes valid JSON within the limit, and stays unchanged if it fits', () => {
+test('any value becomes valid JSON within the limit, and stays unchanged if it fits', async () => {
   const values = fc.array(fc.oneof(fc.jsonValue(), fc.string({ unit: 'binary', size: 'xlarge' })));
-  fc.assert(
+  await fc.assert(
     fc.property(values, (value) => {
       const [whole, json] = [JSON.stringify(value), fitJson(value, 2000, 'first')];
       expect(json.length).toBeLessThanOrEqual(2000);

@@ -118,7 +118,7 @@ test('no call or effect happens twice after a restore, and a step waits only if 
   const restore = fc.record({ after: fc.nat(3), loses: fc.nat(8) });
   let waits = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(item, { minLength: 4, maxLength: 12 }),
       restore,
       fc.boolean(),

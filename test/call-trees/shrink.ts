@@ -8,7 +8,7 @@ export type Play = (tree: Tree) => Promise<Outcome>;
 export async function shrink(outcome: Outcome, rule: string, play: Play, deadline: number): Promise<Outcome> {
   let smallest = outcome;
   // A success shifts the list, so the same index then has the next candidate.
-  for (let index = 0; Date.now() < deadline; ) {
+  for (let index = 0; Date.now() < deadline;) {
     const actions = listSmallerSequences(smallest.tree.actions)[index];
     if (actions === undefined) break;
     const next = await play({ ...smallest.tree, actions });

@@ -37,9 +37,9 @@ test.each([
   expect(() => of(path)).toThrow(expect.objectContaining({ type: 'AgentInputInvalid', message }));
 });
 
-test('a written reference to any path can be read again', () => {
+test('a written reference to any path can be read again', async () => {
   const field = fc.string({ minLength: 1, unit: fc.constantFrom('a', 'b', '.', '\\', '0', '𝒳') });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(field, { maxLength: 4 }), fc.integer(), (path, value) => {
       const output = path.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value);
       const reference = writeReference('find', path);

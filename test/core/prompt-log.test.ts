@@ -16,9 +16,9 @@ function stored(prompts: readonly (readonly string[])[], entries: PromptEntry[] 
 
 const toShown = (prompt: Parameters<typeof promptMessage>[0][]) => prompt.map(promptMessage);
 
-test('any prompts are read back as they were sent, and no message of an earlier call is stored again', () => {
+test('any prompts are read back as they were sent, and no message of an earlier call is stored again', async () => {
   const prompts = fc.array(fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'e'), { maxLength: 8 }));
-  fc.assert(
+  await fc.assert(
     fc.property(prompts, (sent) => {
       const entries = stored(sent);
       expect(readPrompts(entries)).toEqual(sent.map((prompt) => prompt.map(message)));

@@ -112,8 +112,8 @@ test.each([
   expect(() => parseWhen('--since', text, NOW)).toThrow(cause);
 });
 
-test('every second is read back from the forms that Cadre and JavaScript print', () => {
-  fc.assert(
+test('every second is read back from the forms that Cadre and JavaScript print', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1_000_000_000, max: 1_999_999_999 }), (seconds) => {
       const date = new Date(seconds * 1000);
       const time = date.getTime();
@@ -141,7 +141,7 @@ test('the unit M is refused in any spelling', () => {
     expect(() => parseWhen('--since', text, NOW)).toThrow('months or minutes');
 });
 
-test("spaces, quotes and line ends never change a text's meaning", () => {
+test("spaces, quotes and line ends never change a text's meaning", async () => {
   const readOrRefuse = (text: string): number | 'refused' => {
     try {
       return parseWhen('--since', text, NOW);
@@ -157,7 +157,7 @@ test("spaces, quotes and line ends never change a text's meaning", () => {
   const time = fc.constantFrom('now', '.5h', '2026-01-05', '2026-01-05 14:00 +0100', '1767621600', 'soon');
   const space = fc.constantFrom('', ' ', '  ', '\t', '\r', '\n', '\r\n', '\u00a0');
   const quote = fc.constantFrom('', '"', "'");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(age, time), quote, space, space, (text, mark, outer, inner) => {
       const pasted = outer + mark + inner + text.replaceAll(' ', ` ${inner}`) + inner + mark + outer;
       expect(readOrRefuse(pasted)).toBe(readOrRefuse(text));

@@ -124,8 +124,8 @@ describe('in a generated text', () => {
     // The start is not valid UTF-8 in GB18030.
     .map((parts) => `起起 ${parts.join('')}`);
 
-  test('a cut drops only its own character', () => {
-    fc.assert(
+  test('a cut drops only its own character', async () => {
+    await fc.assert(
       fc.property(encoding, text, fc.nat(8), (label, whole, dropped) => {
         const encode = (part: string): Buffer => encodeText(part, label) as Buffer;
         const bytes = encode(`起起起起${whole}`).subarray(0, -dropped - 1);
@@ -142,7 +142,7 @@ describe('in a generated text', () => {
   test('the chunks of a batch file split neither a character nor a line end', async () => {
     const filler = 'x'.repeat(8192);
     await fc.assert(
-      fc.asyncProperty(encoding, text, fc.nat(30), async (label, end, rest) => {
+      fc.property(encoding, text, fc.nat(30), async (label, end, rest) => {
         const bytes = encodeText(`起起 ${filler}${end}`, label) as Buffer;
         const chunks = [bytes.subarray(0, -rest - 1), bytes.subarray(-rest - 1)];
         const pieces: string[] = [];

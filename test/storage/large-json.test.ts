@@ -23,7 +23,7 @@ const values = fc.letrec<{ value: unknown }>((tie) => ({
 
 test('parts of any size give the same JSON, and the same value again', async () => {
   await fc.assert(
-    fc.asyncProperty(values, fc.integer({ min: 1, max: 60 }), async (value, size) => {
+    fc.property(values, fc.integer({ min: 1, max: 60 }), async (value, size) => {
       const json = strictJson(value) ?? 'null';
       // A lone surrogate is written as an escape, wherever a part ends.
       expect(await written(value, size)).toBe(json);

@@ -49,7 +49,7 @@ const START = { after: undefined };
     const waitUntil = new AbortController().signal;
     const read = async (stream: string) => {
       const all: string[] = [];
-      for (let after: string | undefined; all.length < lines.length; ) {
+      for (let after: string | undefined; all.length < lines.length;) {
         const page = await reader.read(stream, { after, waitUntil: AbortSignal.any([waitUntil]) });
         all.push(...page.lines);
         after = page.position;

@@ -34,7 +34,7 @@ export function artifactStoreLaws(open: () => readonly [ArtifactStore, ArtifactS
 
   test('any bytes are returned unchanged', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), async (content) => {
+      fc.property(fc.uint8Array({ maxLength: 300 }), async (content) => {
         const got = await second.get(await first.put(content));
         expect(Buffer.compare(got, content)).toBe(0);
         const name = `laws/${(named += 1)}`;

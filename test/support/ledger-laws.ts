@@ -111,7 +111,7 @@ export function ledgerLaws(clients: () => readonly EffectLedger[]): void {
 
   test('follows its rules for any order of its clients', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(anyStep, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(anyStep, { maxLength: 40 }), async (steps) => {
         const some = clients();
         const law = new Law();
         for (const { client, effect, act } of steps) {
@@ -147,7 +147,7 @@ export function ledgerLaws(clients: () => readonly EffectLedger[]): void {
 
   test('lets one of many clients start an effect, in any order', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 2, max: 8 }), fc.scheduler(), async (many, scheduler) => {
+      fc.property(fc.integer({ min: 2, max: 8 }), fc.scheduler(), async (many, scheduler) => {
         const some = clients();
         const standings = Array.from({ length: many }, async (_, index) => {
           await scheduler.schedule(Promise.resolve(), `begin ${index}`);

@@ -41,10 +41,7 @@ export type Ending = 'answers' | 'stumbles' | 'fails' | 'outage' | 'misfits' | '
 
 /** `answer` claims success. The later rounds run only if that answer is sent back. */
 export type Move =
-  | Write
-  | Call
-  | Vote
-  | { readonly kind: 'note' | 'look' | 'misspell' | 'answer'; readonly id: string };
+  Write | Call | Vote | { readonly kind: 'note' | 'look' | 'misspell' | 'answer'; readonly id: string };
 
 /** A booking has a compensation, and a mail has none. */
 export interface Write {

@@ -5,8 +5,8 @@ import { hashJson } from '../../src/util/hash-json';
 
 const expected = (value: unknown): string => createHash('sha256').update(canonicalJson(value)).digest('hex');
 
-test('the hash of a value with byte arrays equals the hash of its canonical JSON', () => {
-  fc.assert(
+test('the hash of a value with byte arrays equals the hash of its canonical JSON', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.uint8Array(), fc.uint8Array(), (json, one, other) => {
       const value = { z: one, json, a: [Buffer.from(other), undefined], url: new URL('https://example.com') };
       expect(hashJson(value)).toBe(expected(value));

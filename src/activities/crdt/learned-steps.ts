@@ -114,7 +114,7 @@ export class LearnedSteps {
   async list(latest: readonly LearnedStep[], until: number): Promise<LearnedStep[]> {
     const steps = new Map(latest.map((step) => [step.at, step]));
     let listed = latest;
-    for (let known = startOf(latest); known > until; ) {
+    for (let known = startOf(latest); known > until;) {
       // The earliest step that saw everything before `known` reaches back furthest.
       const [next] = listed.filter(({ saw }) => saw >= known).sort((a, b) => a.saw - b.saw);
       if (next === undefined) break;

@@ -27,7 +27,7 @@ export function fitJson(value: unknown, maximum: number, kept: KeptEntries): str
 function findLargest(lowest: number, maximum: number, format: (limit: number) => string): string | undefined {
   let best = format(lowest);
   if (best.length > maximum) return undefined;
-  for (let low = lowest, high = maximum; low < high; ) {
+  for (let low = lowest, high = maximum; low < high;) {
     const middle = Math.ceil((low + high) / 2);
     const json = format(middle);
     if (json.length > maximum) high = middle - 1;

@@ -345,7 +345,7 @@ async function newUsage(
  * the task before it.
  */
 async function usageBefore(client: Client, id: string): Promise<UsageByAgent | undefined> {
-  for (let before = id; before.endsWith(RESUMED); ) {
+  for (let before = id; before.endsWith(RESUMED);) {
     before = before.slice(0, -RESUMED.length);
     const withMemo = await memoOfTask(client, before);
     if (withMemo !== undefined) return withMemo;

@@ -22,7 +22,7 @@ export async function readTail(
   const events: HistoryEvent[] = [];
   let nextPageToken: Uint8Array | null = null;
   let wanted = first;
-  for (let lowest = Infinity; lowest > wanted; ) {
+  for (let lowest = Infinity; lowest > wanted;) {
     if (nextPageToken?.length === 0) return undefined;
     const request = { namespace: client.options.namespace, execution, nextPageToken };
     const maximumPageSize = choosePageSize(wanted, Math.min(lowest - 1, last));

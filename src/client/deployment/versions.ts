@@ -171,7 +171,7 @@ async function pinnedTasks(client: Client, queue: string): Promise<Map<string, S
   const tasks = new Map<string, Set<string>>();
   const complete = (): string[] =>
     [...tasks].filter(([, ids]) => ids.size === TASKS_SHOWN).map(([name]) => name);
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const excluded = complete().map((version) => `${VERSION_ATTRIBUTE} != ${JSON.stringify(version)}`);
     const query = [PINNED_TASKS, `TaskQueue = ${JSON.stringify(queue)}`, ...excluded].join(' AND ');
     let listed = 0;

@@ -160,11 +160,11 @@ export async function chainCost(
     return found?.state.root === one.state.root ? [found] : [];
   };
   const chain = [one];
-  for (let link: ChainLink | undefined = one; link !== undefined; ) {
+  for (let link: ChainLink | undefined = one; link !== undefined;) {
     [link] = link.id.endsWith(RESUMED) ? await linkOf(link.id.slice(0, -RESUMED.length)) : [];
     if (link !== undefined) chain.unshift(link);
   }
-  for (let link = chain.at(-1); link?.resumedAs !== undefined; ) {
+  for (let link = chain.at(-1); link?.resumedAs !== undefined;) {
     [link] = await linkOf(link.resumedAs);
     if (link !== undefined) chain.push(link);
   }

@@ -29,8 +29,7 @@ import { omitUndefined } from '../values/omit-undefined';
 
 /** Why a breaker is not closed: the calls in its window, or a person's note. */
 export type BreakerReason =
-  | (Tally & { readonly by: 'failures' | 'slowCalls' })
-  | { readonly by: 'hand'; readonly note: string };
+  (Tally & { readonly by: 'failures' | 'slowCalls' }) | { readonly by: 'hand'; readonly note: string };
 
 /** Times are in ms, by the clock of the events. */
 export type BreakerPhase =

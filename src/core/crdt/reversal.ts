@@ -102,7 +102,7 @@ export async function chainReversals<One extends KeyReversal>(
   const seen = new Set(own.flatMap((one) => one.written.map((write) => identify(one, write))));
   const isNew = (id: string): boolean => !seen.has(id) && Boolean(seen.add(id));
   const earlier = new Map<string, One>();
-  for (let level = own; level.length > 0; ) {
+  for (let level = own; level.length > 0;) {
     const writes = level.flatMap((one) =>
       one.replaced.filter((write) => isNew(identify(one, write))).map((write) => [one, write] as const),
     );

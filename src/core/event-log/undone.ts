@@ -65,7 +65,7 @@ export function withoutUndone(
   const again = new Set([...withCallers(state, undone)].filter((id) => mayRunAgain(state, id, candidates)));
   if (again.size === 0) return state;
   const steps = state.plan?.steps ?? [];
-  for (let before = 0; before < again.size; ) {
+  for (let before = 0; before < again.size;) {
     before = again.size;
     for (const step of steps) {
       if (stepNeeds(step).some((id) => again.has(id)) && mayRunAgain(state, step.id, candidates)) {

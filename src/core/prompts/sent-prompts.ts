@@ -47,7 +47,7 @@ export function packPrompt(prompt: readonly PromptMessage[], entries: readonly P
     for (let from = earlier.length - 1; from >= 0; from -= 1)
       places.set(textOf(earlier[from] as PromptMessage), [entry, from]);
   const sent: (PromptMessage | Repeated)[] = [];
-  for (let at = 0; at < prompt.length; ) {
+  for (let at = 0; at < prompt.length;) {
     const message = prompt[at] as PromptMessage;
     const [index = -1, from = 0] = places.get(textOf(message)) ?? [];
     const [entry, earlier = []] = [entries[index], prompts[index]];

@@ -51,7 +51,7 @@ const NOT_FRAMES: readonly number[] = [0xc4, 0xc8, 0xcc];
 
 /** Skips whole segments, since metadata may contain a thumbnail with its own frame header. */
 function jpegHeader(bytes: Buffer): ImageHeader | undefined {
-  for (let at = 2; bytes[at] === 0xff; ) {
+  for (let at = 2; bytes[at] === 0xff;) {
     const marker = bytes.readUInt8(at + 1);
     if (marker >= 0xc0 && marker <= 0xcf && !NOT_FRAMES.includes(marker)) {
       return {

@@ -51,7 +51,7 @@ export async function summarise(
 ): Promise<string> {
   let merged = earlier.replace(FILE_LIST, '');
   let rest = text;
-  for (let length = Math.max(Math.ceil(first), FIRST_CHUNK_MINIMUM_LENGTH); rest !== ''; ) {
+  for (let length = Math.max(Math.ceil(first), FIRST_CHUNK_MINIMUM_LENGTH); rest !== '';) {
     const chunk = firstCharacters(rest, length) || rest;
     const prompt = [
       ...(task === undefined ? [] : [wording(untrusted('task', task))]),

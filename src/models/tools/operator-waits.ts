@@ -79,7 +79,7 @@ function alwaysAsks({ rights, approval }: DeclaredTool): boolean {
 /** Returns the sources by the name of the agent. A caller passes untrusted text on to its delegates and jobs. */
 function findSources(agents: readonly AnyAgent[]): Map<string, Source[]> {
   const sources = new Map(agents.map((agent) => [agent.name, listOwnSources(agent, agents)]));
-  for (let hasGrown = true; hasGrown; ) {
+  for (let hasGrown = true; hasGrown;) {
     hasGrown = false;
     for (const caller of agents) {
       for (const { agent, trusted, isHandoff, isNamed } of readChecked(caller)?.delegates.values() ?? []) {

@@ -42,9 +42,7 @@ export interface WorkspaceOptions<Input = unknown> {
 
 /** True is short for `{}`, and a function for `{ from }`. */
 export type WorkspaceOption<Input> =
-  | true
-  | NonNullable<WorkspaceOptions<Input>['from']>
-  | WorkspaceOptions<Input>;
+  true | NonNullable<WorkspaceOptions<Input>['from']> | WorkspaceOptions<Input>;
 
 export interface WorkspaceSettings {
   readonly from: WorkspaceOptions['from'];

@@ -33,7 +33,7 @@ export class IgnoreRules {
   /** Returns the rules of the repository above `root`. A folder that they ignore as a whole gets none of them. */
   static above(root: string): IgnoreRules {
     const folders = [root];
-    for (let top = root; lstatSync(join(top, '.git'), { throwIfNoEntry: false }) === undefined; ) {
+    for (let top = root; lstatSync(join(top, '.git'), { throwIfNoEntry: false }) === undefined;) {
       if (dirname(top) === top) return new IgnoreRules();
       folders.unshift((top = dirname(top)));
     }

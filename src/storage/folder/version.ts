@@ -27,8 +27,7 @@ import { Pauses } from '../../util/pauses';
 
 /** A change, or an entry of another version. The changes of a removed folder include its entries. */
 export type VersionChange =
-  | FileChange
-  | { readonly path: string; readonly kind: 'stored'; readonly entry: Entry };
+  FileChange | { readonly path: string; readonly kind: 'stored'; readonly entry: Entry };
 type Changes = Iterable<VersionChange> | AsyncIterable<VersionChange>;
 
 /** A new layer copies its files out of packs of which it uses less than this. That limits the number of packs. */

@@ -12,8 +12,7 @@ import { tenantsFolder } from './tenant-store';
  * An empty `to` means that all tenants without a copy start without the entries.
  */
 type Entry =
-  | { readonly found: readonly string[] }
-  | { readonly migrated: string; readonly to: readonly string[] };
+  { readonly found: readonly string[] } | { readonly migrated: string; readonly to: readonly string[] };
 
 export type TeamNames = Pick<Replicas, 'team' | 'sharedNames' | 'findEarlierNames'>;
 

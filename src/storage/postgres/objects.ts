@@ -103,7 +103,7 @@ export class Objects {
       const first = await readStart(query);
       if (first === undefined) return undefined;
       const whole = Buffer.alloc(first.wanted);
-      for (let start = first.content.copy(whole); start < whole.length; ) {
+      for (let start = first.content.copy(whole); start < whole.length;) {
         const sql = `SELECT content FROM ${this.chunks} WHERE path = $1 AND start = $2`;
         const [chunk] = await query<{ content: Buffer }>(sql, [path, start]);
         if (!chunk?.content.length)
@@ -119,7 +119,7 @@ export class Objects {
 
   /** Yields the objects below `folder`, with their paths as names. */
   async *list(folder: string): AsyncGenerator<ListedRecord> {
-    for (let after: string | undefined = `${folder}/`; after !== undefined; ) {
+    for (let after: string | undefined = `${folder}/`; after !== undefined;) {
       const page: ListedRecord[] = await this.query(
         `SELECT path AS name, (extract(epoch FROM written_at) * 1000)::float8 AS "writtenAt" ${this.pageOf}`,
         [after, endOf(folder)],
@@ -136,7 +136,7 @@ export class Objects {
   /** Removes one page per transaction, so that none holds its locks for long. Returns the number of objects. */
   async removeBelow(folder: string): Promise<number> {
     let removed = 0;
-    for (let after: string | undefined = `${folder}/`; after !== undefined; ) {
+    for (let after: string | undefined = `${folder}/`; after !== undefined;) {
       const [page]: { count: number; last: string | null }[] = await this.query(
         `WITH page AS (SELECT path ${this.pageOf}),
          gone AS (DELETE FROM ${this.objects} WHERE path = ANY (ARRAY(SELECT path FROM page)) AND ${DURABLY} RETURNING 1)

@@ -170,7 +170,7 @@ export class RecordStreamStore implements StreamStore {
   /** Finds the last record with an exponential search. */
   private async findLast(stream: string, known: number): Promise<number> {
     let last = known;
-    for (let stride = 1; ; ) {
+    for (let stride = 1; ;) {
       if ((await this.artifacts.recall(nameOf(stream, last + stride))) !== undefined) {
         last += stride;
         stride *= 2;

@@ -117,7 +117,7 @@ export class Transcript {
 
   /** Notes that the ended `turn` was undone. */
   async addUndone(turn: string): Promise<void> {
-    for (let number = 1; (await this.undone(number).write(turn)) !== turn; ) number += 1;
+    for (let number = 1; (await this.undone(number).write(turn)) !== turn;) number += 1;
   }
 
   /** Returns the undone turns after the first `seen`. */
@@ -147,7 +147,7 @@ export class Transcript {
   /** Adds `draft` unless it is in the list. */
   async addAppliedDraft(draft: AppliedDraft): Promise<void> {
     const { artifact } = draft.version;
-    for (let number = 1; (await this.appliedDraft(number).write(draft)).version.artifact !== artifact; )
+    for (let number = 1; (await this.appliedDraft(number).write(draft)).version.artifact !== artifact;)
       number += 1;
   }
 

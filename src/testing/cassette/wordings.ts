@@ -23,7 +23,7 @@ export class Wordings {
   /** Replaces whole lines, and prefers the longest text. A text without values goes together with its separator. */
   replace(text: string): string {
     let result = '';
-    for (let start = 0; start < text.length; ) {
+    for (let start = 0; start < text.length;) {
       const [found, compared] = this.findAt(text, start);
       const end = start + found.length;
       const breaks = readLineBreaks(text, end);

@@ -186,7 +186,7 @@ function* jsonParts(root: unknown, size: number): Generator<string> {
 
 /** Splits `text` into parts without splitting a character. */
 function* slices(text: string, size: number): Generator<string> {
-  for (let from = 0; from < text.length; ) {
+  for (let from = 0; from < text.length;) {
     const last = text.charCodeAt(from + size - 1);
     const to = from + size + (last >= 0xd800 && last < 0xdc00 ? 1 : 0);
     yield text.slice(from, to);
@@ -239,7 +239,7 @@ class JsonReader {
 
   private async text(from: number, to: number): Promise<string> {
     let text = '';
-    for (let begin = from + 1; begin < to - 1; ) {
+    for (let begin = from + 1; begin < to - 1;) {
       let end = begin;
       while (end < to - 1 && (end - begin < this.size || isWithinCharacter(this.bytes[end]))) {
         if (this.bytes[end] !== BACKSLASH) end += 1;

@@ -8,7 +8,7 @@ export function readLimitedFile(path: string, mebibytes: number): Buffer {
   const file = openSync(path, 'r');
   try {
     const chunks: Buffer[] = [];
-    for (let size = 0; size <= mebibytes * MIB; ) {
+    for (let size = 0; size <= mebibytes * MIB;) {
       const chunk = Buffer.allocUnsafe(64 * 1024);
       const length = readSync(file, chunk);
       if (length === 0) return Buffer.concat(chunks);

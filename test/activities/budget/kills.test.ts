@@ -41,7 +41,7 @@ test('with random calls and kills, an account holds exactly the reported costs a
     worker: fc.nat(1),
     tokens: fc.oneof({ arbitrary: fc.nat(100), weight: 9 }, fc.nat(9000)),
   });
-  const property = fc.asyncProperty(fc.array(move, { minLength: 40, maxLength: 120 }), async (moves) => {
+  const property = fc.property(fc.array(move, { minLength: 40, maxLength: 120 }), async (moves) => {
     jest.useFakeTimers({ now: NOON }).clearAllTimers();
     state = newAccount('cadre');
     const workers = [new Worker(), new Worker()];

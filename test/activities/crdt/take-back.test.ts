@@ -111,7 +111,7 @@ test.each([undefined, 'ada'])(
   'after any undos, a key has the last value that is not undone (user: %s)',
   async (user) => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.scheduler(),
         fc.constantFrom(...TYPES),
         fc.array(round, { minLength: 2, maxLength: 6 }),

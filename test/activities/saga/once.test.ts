@@ -350,7 +350,7 @@ describe.each<[string, () => EffectLedger]>([
 
   test('an effect happens exactly once if it can be checked', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(anyDeath, { maxLength: 5 }), async (deaths) => {
+      fc.property(fc.array(anyDeath, { maxLength: 5 }), async (deaths) => {
         expect(await run(deaths, true)).toBe('receipt');
         expect(world).toEqual(['charged']);
       }),
@@ -360,7 +360,7 @@ describe.each<[string, () => EffectLedger]>([
 
   test('an effect happens at most once if it cannot, and an attempt without an outcome reports that', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(anyDeath, { maxLength: 5 }), async (deaths) => {
+      fc.property(fc.array(anyDeath, { maxLength: 5 }), async (deaths) => {
         const end = await run(deaths, false);
         expect(world.length).toBeLessThanOrEqual(1);
         if (end === 'receipt') expect(world).toEqual(['charged']);

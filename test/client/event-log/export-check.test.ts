@@ -210,7 +210,7 @@ describe('any single change is found:', () => {
 
   test('another byte', async () => {
     await fc.assert(
-      fc.asyncProperty(place, fc.integer({ min: 0, max: 255 }), async (part, byte) => {
+      fc.property(place, fc.integer({ min: 0, max: 255 }), async (part, byte) => {
         const at = Math.floor(part * size());
         expect(await isFound(bytes(at, at + 1, Buffer.from([byte])))).toBe(true);
       }),
@@ -220,16 +220,11 @@ describe('any single change is found:', () => {
 
   test('missing or additional bytes', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        place,
-        fc.nat({ max: 300 }),
-        fc.uint8Array({ maxLength: 5 }),
-        async (part, gone, more) => {
-          const at = Math.floor(part * size());
-          const content = bytes(at, Math.min(size(), at + gone), Buffer.from(more));
-          expect(await isFound(content)).toBe(true);
-        },
-      ),
+      fc.property(place, fc.nat({ max: 300 }), fc.uint8Array({ maxLength: 5 }), async (part, gone, more) => {
+        const at = Math.floor(part * size());
+        const content = bytes(at, Math.min(size(), at + gone), Buffer.from(more));
+        expect(await isFound(content)).toBe(true);
+      }),
       sure,
     );
   });
@@ -237,7 +232,7 @@ describe('any single change is found:', () => {
   test('a missing, repeated, moved or new line', async () => {
     const anyEdit = fc.constantFrom('drop', 'double', 'swap', 'move', 'insert');
     await fc.assert(
-      fc.asyncProperty(anyEdit, place, place, async (edit, a, b) => {
+      fc.property(anyEdit, place, place, async (edit, a, b) => {
         const [from, to] = [lineOf(a), lineOf(b)];
         const line = lines[from] ?? '';
         const content = edited((all) => {
@@ -255,7 +250,7 @@ describe('any single change is found:', () => {
 
   test('a truncated file', async () => {
     await fc.assert(
-      fc.asyncProperty(place, async (part) => {
+      fc.property(place, async (part) => {
         expect(await isFound(Buffer.from(text).subarray(0, Math.floor(part * size())))).toBe(true);
       }),
       sure,

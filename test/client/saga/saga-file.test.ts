@@ -528,8 +528,8 @@ describe('the schema for editors', () => {
     },
   );
 
-  test('rejects what the parser rejects for its structure, and nothing that it accepts', () => {
-    fc.assert(
+  test('rejects what the parser rejects for its structure, and nothing that it accepts', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(),
         fc.oneof(

@@ -161,9 +161,9 @@ function isKind<Kind extends BreakerPhase['kind']>(
  * Checks `law` for every step of every run, and checks that its case has occurred. `short`: number of runs in
  * `npm test`.
  */
-function holds(law: (step: Step, seen: () => void) => void, short = 40): void {
+async function holds(law: (step: Step, seen: () => void) => void, short = 40): Promise<void> {
   let times = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyRun, (run) => {
       for (const step of run) law(step, () => (times += 1));
     }),
@@ -172,15 +172,15 @@ function holds(law: (step: Step, seen: () => void) => void, short = 40): void {
   expect(times).toBeGreaterThan(rounds(5, 20));
 }
 
-test('its input is not changed, and its state is JSON', () => {
-  holds(({ after }, seen) => {
+test('its input is not changed, and its state is JSON', async () => {
+  await holds(({ after }, seen) => {
     seen();
     expect(JSON.parse(JSON.stringify(after))).toEqual(after);
   }, 15);
 });
 
-test('permits in use and reported ones never exceed `probes` in a half-open phase', () => {
-  fc.assert(
+test('permits in use and reported ones never exceed `probes` in a half-open phase', async () => {
+  await fc.assert(
     fc.property(anyRun, (run) => {
       let most = 0;
       for (const { before, after } of run) {
@@ -197,8 +197,8 @@ test('permits in use and reported ones never exceed `probes` in a half-open phas
   );
 });
 
-test('permits are granted only while half-open, with unique ids, and `granted` never decreases', () => {
-  holds(({ at, before, after, event }, seen) => {
+test('permits are granted only while half-open, with unique ids, and `granted` never decreases', async () => {
+  await holds(({ at, before, after, event }, seen) => {
     expect(after.granted).toBeGreaterThanOrEqual(before.granted);
     if (after.granted === before.granted) return;
     seen();
@@ -214,8 +214,8 @@ test('permits are granted only while half-open, with unique ids, and `granted` n
   });
 });
 
-test('it opens automatically only with minimumCalls in its window and at a threshold', () => {
-  holds(({ before, after, event: { type } }, seen) => {
+test('it opens automatically only with minimumCalls in its window and at a threshold', async () => {
+  await holds(({ before, after, event: { type } }, seen) => {
     if (!isKind(after.phase, 'open') || !isKind(before.phase, 'closed') || type === 'tripped') return;
     seen();
     expect(type).toBe('callsEnded');
@@ -227,8 +227,8 @@ test('it opens automatically only with minimumCalls in its window and at a thres
   });
 });
 
-test('it leaves half-open by the last of `probes` reports or by hand: it opens at a threshold, and closes below it', () => {
-  holds(({ at, before, after, event }, seen) => {
+test('it leaves half-open by the last of `probes` reports or by hand: it opens at a threshold, and closes below it', async () => {
+  await holds(({ at, before, after, event }, seen) => {
     if (!isKind(before.phase, 'halfOpen') || after.phase.kind === 'halfOpen') return;
     if (event.type === 'tripped' || event.type === 'reset' || event.type === 'isolated') return;
     seen();
@@ -258,8 +258,8 @@ function isAtThreshold(why: BreakerReason, { failureRate, slowCallRate }: Breake
     : why.slow / why.calls >= slowCallRate;
 }
 
-test('after a call that counts, it is closed only below both thresholds or minimumCalls', () => {
-  holds(({ at, before, after, event }, seen) => {
+test('after a call that counts, it is closed only below both thresholds or minimumCalls', async () => {
+  await holds(({ at, before, after, event }, seen) => {
     if (event.type !== 'callsEnded' || after === before || !isKind(after.phase, 'closed')) return;
     const { settings, phase } = after;
     const { calls, failures, slow } = currentWindow(phase.window, settings.window, at);
@@ -271,8 +271,8 @@ test('after a call that counts, it is closed only below both thresholds or minim
   });
 });
 
-test('a cooldown doubles with each failed probe, is longer by a tenth at most, and never exceeds the maximum', () => {
-  holds(({ at, before, after, event: { type } }, seen) => {
+test('a cooldown doubles with each failed probe, is longer by a tenth at most, and never exceeds the maximum', async () => {
+  await holds(({ at, before, after, event: { type } }, seen) => {
     if (!isKind(after.phase, 'open') || after.phase === before.phase) return;
     seen();
     const { cooldown, cooldownMax } = after.settings;
@@ -288,8 +288,8 @@ test('a cooldown doubles with each failed probe, is longer by a tenth at most, a
   }, 120);
 });
 
-test('it leaves open only after its cooldown, or by hand', () => {
-  holds(({ at, before, after, event: { type } }, seen) => {
+test('it leaves open only after its cooldown, or by hand', async () => {
+  await holds(({ at, before, after, event: { type } }, seen) => {
     if (!isKind(before.phase, 'open') || after.phase === before.phase) return;
     seen();
     if (type === 'tripped' || type === 'reset' || type === 'isolated') return;
@@ -303,8 +303,8 @@ test('it leaves open only after its cooldown, or by hand', () => {
   });
 });
 
-test('it leaves isolated only by `released`', () => {
-  holds(({ before, after, event: { type } }, seen) => {
+test('it leaves isolated only by `released`', async () => {
+  await holds(({ before, after, event: { type } }, seen) => {
     if (!isKind(before.phase, 'isolated')) return;
     seen();
     if (type === 'released') expect(after.phase.kind).toBe('closed');
@@ -312,8 +312,8 @@ test('it leaves isolated only by `released`', () => {
   });
 });
 
-test('calls that started before it last closed, or that end while it is not closed, change nothing', () => {
-  holds(({ before, after, event }, seen) => {
+test('calls that started before it last closed, or that end while it is not closed, change nothing', async () => {
+  await holds(({ before, after, event }, seen) => {
     if (event.type !== 'callsEnded') return;
     const { phase } = before;
     if (isKind(phase, 'closed') && event.calls.beganAt >= phase.since) return;
@@ -322,8 +322,8 @@ test('calls that started before it last closed, or that end while it is not clos
   });
 });
 
-test('a report with an unknown or expired permit has no effect', () => {
-  holds(({ at, before, after, event }, seen) => {
+test('a report with an unknown or expired permit has no effect', async () => {
+  await holds(({ at, before, after, event }, seen) => {
     if (event.type !== 'probeEnded') return;
     const { phase, settings } = before;
     const permits = isKind(phase, 'halfOpen') ? phase.permits : [];
@@ -336,8 +336,8 @@ test('a report with an unknown or expired permit has no effect', () => {
   });
 });
 
-test('a refused call gets a finite wait, and a permit is granted if the wait is zero', () => {
-  holds(({ at, after }, seen) => {
+test('a refused call gets a finite wait, and a permit is granted if the wait is zero', async () => {
+  await holds(({ at, after }, seen) => {
     const { kind, retryAfter, pacedFor } = viewOf(after, at);
     const longest = Math.max(after.settings.cooldownMax, after.settings.maxProbeTime, 5000);
     const granted = evolveBreaker(after, { type: 'probesAsked', at, wanted: 1 }).granted > after.granted;
@@ -357,8 +357,8 @@ test('a refused call gets a finite wait, and a permit is granted if the wait is 
   });
 });
 
-test('restored from JSON, half-open becomes open and can be probed at once, and all else is unchanged', () => {
-  holds(({ at, after }, seen) => {
+test('restored from JSON, half-open becomes open and can be probed at once, and all else is unchanged', async () => {
+  await holds(({ at, after }, seen) => {
     const back = restoreBreaker(JSON.parse(JSON.stringify(after)));
     const { phase, ...rest } = after;
     if (!isKind(phase, 'halfOpen')) return expect(JSON.stringify(back)).toBe(JSON.stringify(after));
@@ -384,8 +384,8 @@ function probe(state: BreakerState, at: number): BreakerState {
   return next;
 }
 
-test('it closes when all probes after the cooldown succeed', () => {
-  holds(({ after }, seen) => {
+test('it closes when all probes after the cooldown succeed', async () => {
+  await holds(({ after }, seen) => {
     if (!isKind(after.phase, 'open')) return;
     seen();
     const { pacedUntil = 0, phase } = after;
@@ -394,8 +394,8 @@ test('it closes when all probes after the cooldown succeed', () => {
   });
 });
 
-test('when the agent works again, any breaker that is not isolated closes after at most one more cooldown', () => {
-  holds(({ at, after }, seen) => {
+test('when the agent works again, any breaker that is not isolated closes after at most one more cooldown', async () => {
+  await holds(({ at, after }, seen) => {
     if (isKind(after.phase, 'isolated')) return;
     seen();
     let state = after;

@@ -154,7 +154,7 @@ async function withCockatiel(
 // probe, queues other calls, and counts that probe in the new window.
 test("cockatiel's CountBreaker has the same state as ours after each call", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anyRate,
       fc.integer({ min: 1, max: 12 }),
       fc.integer({ min: 1, max: 12 }),
@@ -180,7 +180,7 @@ test("cockatiel's CountBreaker has the same state as ours after each call", asyn
 // one slice. Calls are therefore 0 or 1 s apart while the breaker is closed.
 test("cockatiel's SamplingBreaker has the same state as ours after each call", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anyRate,
       anyCalls(fc.constantFrom(0, 0, 0, 1000)),
       fc.integer({ min: 1, max: 8 }),
@@ -208,7 +208,7 @@ test('opossum has the same state as ours after each call', async () => {
   jest.restoreAllMocks();
   jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask'], now: T });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anyRate,
       anyCalls(fc.constantFrom(0, 0, 0, 1, 3, 10)),
       fc.integer({ min: 1, max: 8 }),

@@ -139,7 +139,7 @@ describe('a report', () => {
     );
   });
 
-  test('can be converted to JSON and folded if it is valid', () => {
+  test('can be converted to JSON and folded if it is valid', async () => {
     const amount = fc.double({ min: 0, noNaN: true, noDefaultInfinity: true });
     const anyCalls = fc
       .tuple(fc.nat(20), fc.nat(20), fc.nat(20), amount, amount)
@@ -150,7 +150,7 @@ describe('a report', () => {
         began,
         ended,
       }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyCalls, { maxLength: 9 }), amount, fc.nat(9), (calls, pacedFor, wanted) => {
         const report = readReport({ ...nothing, calls, pacedFor, wanted });
         const { after, reply } = tell(fresh, report, T);

@@ -61,33 +61,36 @@ function expectSound(window: Window): void {
 test.each([
   ['one by one', anySingle],
   ['in groups', anyTally],
-])('a window of calls has exactly the last ones that were added %s, whenever they ended', (_how, anyOf) => {
-  fc.assert(
-    fc.property(
-      fc.integer({ min: 1, max: 20 }),
-      fc.array(fc.tuple(anyOf, fc.nat(100_000)), { maxLength: 60 }),
-      (calls, added) => {
-        let window = EMPTY_WINDOW;
-        const all: Tally[] = [];
-        for (const [tally, ended] of added) {
-          window = addCalls(window, group(tally, NOW - ended), { calls }, NOW);
-          all.push(...singles(tally));
-          expect(sumsOf(window)).toEqual(total(all.slice(-calls)));
-          expectSound(window);
-          expect(window.groups.length).toBeLessThanOrEqual(calls);
-        }
-        expect(currentWindow(window, { calls }, NOW + 1e9)).toBe(window);
-      },
-    ),
-    cases(25, 100),
-  );
-});
+])(
+  'a window of calls has exactly the last ones that were added %s, whenever they ended',
+  async (_how, anyOf) => {
+    await fc.assert(
+      fc.property(
+        fc.integer({ min: 1, max: 20 }),
+        fc.array(fc.tuple(anyOf, fc.nat(100_000)), { maxLength: 60 }),
+        (calls, added) => {
+          let window = EMPTY_WINDOW;
+          const all: Tally[] = [];
+          for (const [tally, ended] of added) {
+            window = addCalls(window, group(tally, NOW - ended), { calls }, NOW);
+            all.push(...singles(tally));
+            expect(sumsOf(window)).toEqual(total(all.slice(-calls)));
+            expectSound(window);
+            expect(window.groups.length).toBeLessThanOrEqual(calls);
+          }
+          expect(currentWindow(window, { calls }, NOW + 1e9)).toBe(window);
+        },
+      ),
+      cases(25, 100),
+    );
+  },
+);
 
 test.each([1, 7, 60, 86_400])(
   'a window of %d s has the calls of its last ten slices, in any order',
-  (seconds) => {
+  async (seconds) => {
     const sliceOf = (time: number): number => Math.floor(time / (seconds * 100));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(addedTo(seconds), { maxLength: 60 }), fc.nat(seconds * 1500), (added, idle) => {
         let window = EMPTY_WINDOW;
         let now = NOW;
@@ -115,8 +118,8 @@ test.each([1, 7, 60, 86_400])(
 
 test.each([1, 7, 60])(
   'a window of %d s covers at least nine tenths of its length, and never more than its length',
-  (seconds) => {
-    fc.assert(
+  async (seconds) => {
+    await fc.assert(
       fc.property(fc.array(addedTo(seconds), { maxLength: 40 }), (added) => {
         let window = EMPTY_WINDOW;
         let now = NOW;

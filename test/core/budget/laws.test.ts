@@ -90,14 +90,14 @@ function shareOf(reservation: Reservation | undefined, tenths: number): Spent {
   return { tokens: share(tokens), microUsd: share(microUsd), calls: share(calls), steps: share(steps) };
 }
 
-const always = (holds: (steps: Step[]) => void, account?: string): void =>
+const always = (holds: (steps: Step[]) => void, account?: string): Promise<void> =>
   fc.assert(
     fc.property(fc.array(anyTurn, { minLength: 1, maxLength: 20 }), (turns) => holds(run(turns, account))),
     cases(60, 100),
   );
 
-test('usage, reservations and unsettled amounts never exceed the limit of a unit', () => {
-  always((steps) => {
+test('usage, reservations and unsettled amounts never exceed the limit of a unit', async () => {
+  await always((steps) => {
     for (const { after } of steps) {
       for (const unit of ['tokens', 'microUsd', 'calls'] as const) {
         expect(amountTowardsLimit(after, unit)).toBeLessThanOrEqual(LIMITS[unit]);
@@ -106,8 +106,8 @@ test('usage, reservations and unsettled amounts never exceed the limit of a unit
   });
 });
 
-test('the reserved amount is the sum of all reservations', () => {
-  always((steps) => {
+test('the reserved amount is the sum of all reservations', async () => {
+  await always((steps) => {
     for (const { after } of steps) {
       const all = Object.values(after.reservations);
       for (const unit of UNITS)
@@ -116,8 +116,8 @@ test('the reserved amount is the sum of all reservations', () => {
   });
 });
 
-test('a repeated message changes nothing, and gets the same answer', () => {
-  always((steps) => {
+test('a repeated message changes nothing, and gets the same answer', async () => {
+  await always((steps) => {
     for (const { after, message, reply, now } of steps) {
       if (after.workers[message.worker]?.turn !== message.turn) continue;
       expect(exchange(after, message, now)).toEqual([after, reply]);
@@ -125,8 +125,8 @@ test('a repeated message changes nothing, and gets the same answer', () => {
   });
 });
 
-test('a message that arrives after a later one of the same worker changes nothing', () => {
-  always((steps) => {
+test('a message that arrives after a later one of the same worker changes nothing', async () => {
+  await always((steps) => {
     const last = steps.at(-1);
     const late = steps.find(({ message }) => {
       const known = last?.after.workers[message.worker];
@@ -139,8 +139,8 @@ test('a message that arrives after a later one of the same worker changes nothin
   });
 });
 
-test('a refused request reserves nothing, and the refusal contains the current amounts', () => {
-  always((steps) => {
+test('a refused request reserves nothing, and the refusal contains the current amounts', async () => {
+  await always((steps) => {
     for (const { message, reply, after, before } of steps) {
       const isNew = before.workers[message.worker]?.turn !== message.turn;
       for (const [index, short] of isNew ? Object.entries(reply.short) : []) {
@@ -153,8 +153,8 @@ test('a refused request reserves nothing, and the refusal contains the current a
   });
 });
 
-test('a request that can be repeated later fits when all reservations are released', () => {
-  always((steps) => {
+test('a request that can be repeated later fits when all reservations are released', async () => {
+  await always((steps) => {
     for (const { message, reply, after, before, now } of steps) {
       const isNew = before.workers[message.worker]?.turn !== message.turn;
       for (const [index, short] of isNew ? Object.entries(reply.short) : []) {
@@ -174,8 +174,8 @@ test('a request that can be repeated later fits when all reservations are releas
   });
 });
 
-test('counted amounts decrease only by settlements below the reservation', () => {
-  always((steps) => {
+test('counted amounts decrease only by settlements below the reservation', async () => {
+  await always((steps) => {
     for (const { before, after, message } of steps) {
       if (message.operations.some((one) => one.do === 'settle')) continue;
       for (const unit of UNITS)
@@ -184,8 +184,8 @@ test('counted amounts decrease only by settlements below the reservation', () =>
   });
 });
 
-test('a daily account starts each day at zero, and never exceeds its limit', () => {
-  always((steps) => {
+test('a daily account starts each day at zero, and never exceeds its limit', async () => {
+  await always((steps) => {
     for (const { before, after, now } of steps) {
       expect(after.day).toBe(new Date(now).toISOString().slice(0, 10));
       for (const unit of ['tokens', 'microUsd', 'calls'] as const) {
@@ -202,8 +202,8 @@ function idle({ limits, revision }: AccountState): Omit<AccountExchange, 'operat
   return { worker: 'three', turn: 1, limits, revision };
 }
 
-test('the state is unchanged in a new run', () => {
-  always((steps) => {
+test('the state is unchanged in a new run', async () => {
+  await always((steps) => {
     for (const { after } of steps) {
       expect(accountStart({ snapshot: after, origin: {}, overrides: {} })).toEqual(after);
     }

@@ -52,23 +52,23 @@ function countersOf(dots: Naive, replica: string): number[] {
   return all.filter(([of]) => of === replica).map(([, counter]) => counter);
 }
 
-function holds(law: (a: readonly Dot[], b: readonly Dot[]) => void): void {
-  fc.assert(fc.property(anyDots, anyDots, law), CASES);
+async function holds(law: (a: readonly Dot[], b: readonly Dot[]) => void): Promise<void> {
+  await fc.assert(fc.property(anyDots, anyDots, law), CASES);
 }
 
-test('a context has the dots that were added, in any order', () => {
-  holds((a) => expect(dotsOf(contextOf(a))).toEqual(naiveOf(a)));
+test('a context has the dots that were added, in any order', async () => {
+  await holds((a) => expect(dotsOf(contextOf(a))).toEqual(naiveOf(a)));
 });
 
-test('contexts with equal dots are equal', () => {
-  holds((a) => {
+test('contexts with equal dots are equal', async () => {
+  await holds((a) => {
     const sorted = [...a].sort(([x, i], [y, j]) => (x === y ? i - j : x < y ? -1 : 1));
     expect(encodeContext(contextOf(a))).toEqual(encodeContext(contextOf(sorted)));
   });
 });
 
-test('`addAll` is the union, and does not change its argument', () => {
-  holds((a, b) => {
+test('`addAll` is the union, and does not change its argument', async () => {
+  await holds((a, b) => {
     const [into, from] = [contextOf(a), contextOf(b)];
     addAll(into, from);
     expect(dotsOf(into)).toEqual(naiveOf([...a, ...b]));
@@ -77,8 +77,8 @@ test('`addAll` is the union, and does not change its argument', () => {
   });
 });
 
-test('`without` and `removeAll` are the difference, and `without` does not change its context', () => {
-  holds((a, b) => {
+test('`without` and `removeAll` are the difference, and `without` does not change its context', async () => {
+  await holds((a, b) => {
     const context = contextOf(a);
     const dropped = naiveOf(b);
     const rest = naiveOf(a.filter((dot) => !dropped.has(JSON.stringify(dot))));
@@ -89,8 +89,8 @@ test('`without` and `removeAll` are the difference, and `without` does not chang
   });
 });
 
-test('`exceeds` is true if the other context lacks a dot', () => {
-  holds((a, b) => {
+test('`exceeds` is true if the other context lacks a dot', async () => {
+  await holds((a, b) => {
     const known = naiveOf(b);
     const exceeding = a.some((dot) => !known.has(JSON.stringify(dot)));
     expect(exceeds(contextOf(a), contextOf(b))).toBe(exceeding);
@@ -98,8 +98,8 @@ test('`exceeds` is true if the other context lacks a dot', () => {
   });
 });
 
-test('the next counter is the highest plus one', () => {
-  holds((a) => {
+test('the next counter is the highest plus one', async () => {
+  await holds((a) => {
     for (const replica of REPLICAS) {
       const counters = countersOf(naiveOf(a), replica);
       expect(nextCounter(contextOf(a), replica)).toBe(Math.max(0, ...counters) + 1);
@@ -107,8 +107,8 @@ test('the next counter is the highest plus one', () => {
   });
 });
 
-test('the version vector ends before the first gap, and dots after it are counted', () => {
-  holds((a) => {
+test('the version vector ends before the first gap, and dots after it are counted', async () => {
+  await holds((a) => {
     const context = contextOf(a);
     const vector = versionVector(context);
     let beyond = 0;

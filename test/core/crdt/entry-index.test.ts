@@ -26,7 +26,7 @@ function scanEntries(entries: Entries, count: number, exceptKey: string) {
   return { oldest: others.slice(0, count), bytes: sizes.reduce((sum, size) => sum + size, 0) };
 }
 
-test('the oldest entries and the size equal those of a scan after any writes, merges and restores', () => {
+test('the oldest entries and the size equal those of a scan after any writes, merges and restores', async () => {
   const anyChange = fc.record({
     action: fc.constantFrom('set', 'set', 'set', 'remove', 'merge', 'restore', 'branch'),
     isFirst: fc.boolean(),
@@ -34,7 +34,7 @@ test('the oldest entries and the size equal those of a scan after any writes, me
     now: fc.nat(20),
     maxEntries: fc.integer({ min: 1, max: 6 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyChange, { minLength: 20, maxLength: 50 }), (changes) => {
       const [first, second] = [ReplicaState.create('first'), ReplicaState.create('second')];
       for (const { action, isFirst, key, now, maxEntries } of changes) {
@@ -55,8 +55,8 @@ test('the oldest entries and the size equal those of a scan after any writes, me
   );
 });
 
-test('keys with the same write keep the order of a scan', () => {
-  fc.assert(
+test('keys with the same write keep the order of a scan', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(anyKey, fc.nat(3)), { minLength: 20 }), (changes) => {
       const entries: Entries = new Map();
       for (const [key, time] of changes) {

@@ -232,7 +232,7 @@ const SEED = Number(
 );
 
 /** Returns random plans. All laws share them, because making them takes the most time. */
-export function somePlans(count: number): readonly Plan[] {
+export function somePlans(count: number): Promise<readonly Plan[]> {
   return fc.sample(anyPlan, { numRuns: count, seed: SEED });
 }
 
@@ -240,15 +240,14 @@ export function somePlans(count: number): readonly Plan[] {
  * Returns a short description of the first plan for which `check` throws, or an empty text. CADRE_LAW_SEED
  * repeats the case.
  */
-export function failureIn(plans: readonly Plan[], check: (plan: Plan) => void): string {
+export async function failureIn(plans: readonly Plan[], check: (plan: Plan) => void): Promise<string> {
   for (const plan of plans) {
     const reason = reasonOf(() => check(plan));
     if (reason === undefined) continue;
-    const shrunk = fc.check(fc.property(anyPlan, check), { numRuns: plans.length, seed: SEED });
-    const [least, why] = shrunk.failed
-      ? [shrunk.counterexample?.[0], String(shrunk.errorInstance)]
-      : [plan, reason];
-    return `CADRE_LAW_SEED=${SEED}: ${why}\n${JSON.stringify(least).slice(0, 1000)}`;
+    const shrunk = await fc
+      .assert(fc.property(anyPlan, check), { numRuns: plans.length, seed: SEED })
+      .then(() => JSON.stringify(plan), String);
+    return `CADRE_LAW_SEED=${SEED}: ${reason}\n${shrunk.slice(0, 2000)}`;
   }
   return '';
 }

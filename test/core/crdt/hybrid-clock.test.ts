@@ -18,14 +18,14 @@ function read(replica: ReplicaState): unknown {
   return replica.value('lwwRegister', 'r');
 }
 
-test('each time is an integer, later than the last one, and not before the clock', () => {
+test('each time is an integer, later than the last one, and not before the clock', async () => {
   const anyClock = fc.array(
     fc.oneof(fc.integer({ min: -5, max: 50 }), fc.double({ min: 0, max: 9, noNaN: true })),
     {
       minLength: 2,
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyClock, (clock) => {
       let last = CLOCK_START;
       for (const now of clock) {

@@ -165,9 +165,9 @@ const plans = somePlans(CASES);
 describe.each(CRDT_NAMES)('%s', (type) => {
   test.each(Object.entries(LAWS))(
     '%s',
-    (_title, law) => {
+    async (_title, law) => {
       let times = 0;
-      const failure = failureIn(plans, (plan) => {
+      const failure = await failureIn(await plans, (plan) => {
         const history = play(plan, type);
         if (history.deltas.length > 1 && history.messages.length > 0) times += 1;
         law(history, type);

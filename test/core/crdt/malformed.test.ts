@@ -273,7 +273,7 @@ describe('received knowledge', () => {
     expect(JSON.stringify(mine)).toBe(before);
   });
 
-  test('with any change is rejected or does no harm', () => {
+  test('with any change is rejected or does no harm', async () => {
     const source = written();
     for (const [index, type] of CRDT_NAMES.entries()) {
       source.apply({ type: 'pnCounter', name: type, by: index + 1 }, T);
@@ -300,7 +300,7 @@ describe('received knowledge', () => {
       ),
     });
     let [refused, taken] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(anyChange, ({ at, length, insert }) => {
         const changed = parse(text.slice(0, at) + insert + text.slice(at + length));
         if (changed === undefined) return;

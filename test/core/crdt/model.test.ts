@@ -53,6 +53,9 @@ function shortly(operation: Operation): string {
 
 const plans = somePlans(CASES);
 
-test.each(CRDT_NAMES)('a %s has the same value as the model after each operation and exchange', (type) => {
-  expect(failureIn(plans, (plan) => compare(plan, type))).toBe('');
-});
+test.each(CRDT_NAMES)(
+  'a %s has the same value as the model after each operation and exchange',
+  async (type) => {
+    expect(await failureIn(await plans, (plan) => compare(plan, type))).toBe('');
+  },
+);

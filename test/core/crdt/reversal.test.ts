@@ -49,8 +49,8 @@ const undo = (replica: ReplicaState, reversals: readonly Reversal[]) =>
 const valuesOf = (replica: ReplicaState, types: readonly CrdtName[] = CRDT_NAMES) =>
   JSON.stringify(types.map((type) => replica.value(type, 'x')));
 
-test('undoing saves from the last one restores each earlier value, and the order of entries', () => {
-  fc.assert(
+test('undoing saves from the last one restores each earlier value, and the order of entries', async () => {
+  await fc.assert(
     fc.property(anySave, fc.array(writes, { maxLength: 5 }), (first, saves) => {
       const replica = ReplicaState.create('a');
       save(replica, first);
@@ -64,8 +64,8 @@ test('undoing saves from the last one restores each earlier value, and the order
   );
 });
 
-test('saves that are undone together need no order', () => {
-  fc.assert(
+test('saves that are undone together need no order', async () => {
+  await fc.assert(
     fc.property(anySave, fc.array(writes, { maxLength: 5 }), (first, saves) => {
       const replica = ReplicaState.create('a');
       save(replica, first);
@@ -77,8 +77,8 @@ test('saves that are undone together need no order', () => {
   );
 });
 
-test('an undo changes no key that was written or removed since, and no log or grow-only type', () => {
-  fc.assert(
+test('an undo changes no key that was written or removed since, and no log or grow-only type', async () => {
+  await fc.assert(
     fc.property(anySave, anySave, fc.boolean(), (first, draws, removes) => {
       const replica = ReplicaState.create('a');
       save(replica, first);
@@ -110,8 +110,8 @@ test('a value that the save removed does not return, even if the save wrote its 
   expect(replica.value('lwwMap', 'x')).toEqual({});
 });
 
-test('replicas converge after undos and concurrent saves, whatever the order of the deltas', () => {
-  fc.assert(
+test('replicas converge after undos and concurrent saves, whatever the order of the deltas', async () => {
+  await fc.assert(
     fc.property(anySave, anySave, anySave, fc.boolean(), (first, undone, concurrent, hasSeen) => {
       const a = ReplicaState.create('a');
       save(a, first);

@@ -50,8 +50,8 @@ const event: fc.Arbitrary<ElectionEvent> = fc.oneof(
   }),
 );
 
-test('with any events, terms never decrease, each ends at most once, and an ended term has no leader', () => {
-  fc.assert(
+test('with any events, terms never decrease, each ends at most once, and an ended term has no leader', async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 60 }), (events) => {
       let state = begun;
       const leaders = new Map<number, string>();

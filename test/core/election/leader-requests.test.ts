@@ -121,11 +121,11 @@ describe('a vote', () => {
   const votes = fc.record({
     kind: fc.constantFrom(...QUORUMS),
     given: fc.array(fc.constantFrom('a', 'b', undefined), { minLength: 2, maxLength: 9 }),
-    order: fc.infiniteStream(fc.nat()),
+    order: fc.iterator(fc.nat(), { minLength: Infinity }),
   });
 
-  test('is decided once, as soon as there is a quorum, in any order, and later ballots change nothing', () => {
-    fc.assert(
+  test('is decided once, as soon as there is a quorum, in any order, and later ballots change nothing', async () => {
+    await fc.assert(
       fc.property(votes, ({ kind, given, order }) => {
         const inOrder = given
           .map((choice, index) => ({ choice, voter: index + 1, at: order.next().value as number }))
@@ -304,8 +304,8 @@ describe('the log', () => {
     });
   }
 
-  test('distinguishes steps of ballots and timers of votes from others', () => {
-    fc.assert(
+  test('distinguishes steps of ballots and timers of votes from others', async () => {
+    await fc.assert(
       fc.property(
         fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/),
         fc.integer({ min: 1, max: 25 }),

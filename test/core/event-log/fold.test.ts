@@ -137,8 +137,8 @@ const anyEvent: fc.Arbitrary<TaskEvent> = fc.oneof(
   ),
 );
 
-test('for any events, the state is JSON, the fold changes no input, and it can be interrupted anywhere', () => {
-  fc.assert(
+test('for any events, the state is JSON, the fold changes no input, and it can be interrupted anywhere', async () => {
+  await fc.assert(
     fc.property(fc.array(anyEvent, { maxLength: 20 }), fc.nat({ max: 20 }), (events, at) => {
       const before = JSON.stringify(events);
       const state = foldTask(events);

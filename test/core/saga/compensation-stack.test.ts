@@ -58,11 +58,11 @@ const anySteps = fc.array(
   { minLength: 1, maxLength: 12 },
 );
 
-test('steps that may have happened are undone once, in reverse order of their starts', () => {
-  fc.assert(
+test('steps that may have happened are undone once, in reverse order of their starts', async () => {
+  await fc.assert(
     fc.property(
       anySteps,
-      fc.infiniteStream(fc.constantFrom('undone', 'undone', 'retry', 'skip')),
+      fc.iterator(fc.constantFrom('undone', 'undone', 'retry', 'skip'), { minLength: Infinity }),
       (steps, ends) => {
         let state = planned(steps.map(({ agent }) => agent));
         for (const [index, { agent, fate }] of steps.entries()) {
@@ -100,13 +100,13 @@ test('steps that may have happened are undone once, in reverse order of their st
   );
 });
 
-test('the order of compensations equals the reference implementation, for any outcomes', () => {
+test('the order of compensations equals the reference implementation, for any outcomes', async () => {
   const options = fc.record({
     groups: fc.constantFrom('together' as const, 'oneByOne' as const),
     onFailure: fc.constantFrom('hold' as const, 'goOn' as const),
   });
   const kinds = fc.constantFrom<Compensation['kind']>('running', 'undone', 'failed', 'retry', 'skipped');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.boolean(), { maxLength: 12 }),
       fc.array(fc.tuple(fc.nat(), kinds), { maxLength: 60 }),

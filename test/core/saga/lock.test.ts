@@ -81,8 +81,8 @@ describe('the id of a lock', () => {
     expect(lockId('cadre', 'заказ 鍵🔑')).toBe('cadre.lock.заказ=20鍵🔑');
   });
 
-  test('differs for different keys, because it can be decoded to the key', () => {
-    fc.assert(
+  test('differs for different keys, because it can be decoded to the key', async () => {
+    await fc.assert(
       fc.property(anyKey, (key) => {
         const id = lockId('cadre', key);
         expect(id.startsWith('cadre.lock.')).toBe(true);
@@ -129,10 +129,10 @@ describe('a lock', () => {
     expect(() => lockState(start, 7)).toThrow(expect.objectContaining({ type: 'InputInvalid' }));
   });
 
-  test('can be released only by the root of its holder', () => {
+  test('can be released only by the root of its holder', async () => {
     expect(isReleasedBy(held, { root: 'order/1' })).toBe(true);
     expect(isReleasedBy(held, { root: 'order/2' })).toBe(false);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.anything(), (release) => {
         expect(isReleasedBy(held, release)).toBe(false);
       }),
@@ -144,8 +144,8 @@ describe('a lock', () => {
     expect(readLockMemo(lockMemo(held), 9)).toEqual(held);
   });
 
-  test('is not read from an invalid memo', () => {
-    fc.assert(fc.property(fc.anything(), (memo) => expect(readLockMemo(memo, 9)).toBeUndefined()));
+  test('is not read from an invalid memo', async () => {
+    await fc.assert(fc.property(fc.anything(), (memo) => expect(readLockMemo(memo, 9)).toBeUndefined()));
   });
 
   test('can be restored from JSON', () => {

@@ -342,9 +342,9 @@ describe('any input', () => {
       value,
     );
 
-  test('gets problems whose paths lead to the invalid or incomplete value', () => {
+  test('gets problems whose paths lead to the invalid or incomplete value', async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(anySaga, (candidate) => {
         for (const { code, path = [], step, message } of sagaProblems(candidate)) {
           seen.add(code);
@@ -367,9 +367,9 @@ describe('any input', () => {
     );
   });
 
-  test('is a saga exactly if it has no problems, and its plan is then valid', () => {
+  test('is a saga exactly if it has no problems, and its plan is then valid', async () => {
     let sound = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anySaga, (candidate) => {
         if (sagaProblems(candidate).length > 0) expect(refusal(candidate).type).toBeDefined();
         else {
@@ -382,7 +382,7 @@ describe('any input', () => {
     expect(sound).toBeGreaterThan(20);
   });
 
-  test('has at most one pivot, and all other steps are before or after it', () => {
+  test('has at most one pivot, and all other steps are before or after it', async () => {
     const kinds = fc.constantFrom(undefined, undefined, 'pivot', 'retryable', 'compensable');
     const anySteps = fc.array(
       fc.record({ needs: fc.array(fc.nat({ max: 9 }), { maxLength: 3 }), kind: kinds }),
@@ -392,7 +392,7 @@ describe('any input', () => {
       },
     );
     let pivots = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anySteps, (drawn) => {
         const steps = drawn.map(({ needs, kind }, index) => ({
           id: `s${index}`,

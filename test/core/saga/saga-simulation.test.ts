@@ -210,10 +210,10 @@ function expectStack({ state }: SimulatedSaga): void {
 const anySaga = (hazards: Hazards, check: (saga: SimulatedSaga) => void) =>
   fc.property(fc.gen(), (generate) => check(simulate(hazards, generate)));
 
-test('every saga either completes or leaves no effects, and compensations run once, in reverse order', () => {
+test('every saga either completes or leaves no effects, and compensations run once, in reverse order', async () => {
   const counts = new Map<string, number>();
   const count = (what: string): void => void counts.set(what, (counts.get(what) ?? 0) + 1);
-  fc.assert(
+  await fc.assert(
     anySaga(HAZARDS, (saga) => {
       expect(saga.violations).toEqual([]);
       expectWhole(saga);

@@ -24,7 +24,7 @@ function shuffled(value: unknown): unknown {
 }
 
 const crossed = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
-const anyJson = fc.jsonValue({ maxDepth: 4, noUnicodeString: false }).map(crossed);
+const anyJson = fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' }).map(crossed);
 
 test.each([
   ['yes', 'yes'],
@@ -53,8 +53,8 @@ describe('inputHash', () => {
     expect(inputHash({ z: null, a: [1, { c: 'é', b: 2 }] })).toBe(expected);
   });
 
-  test('is the same for any order of keys, and after serialization', () => {
-    fc.assert(
+  test('is the same for any order of keys, and after serialization', async () => {
+    await fc.assert(
       fc.property(anyJson, (value) => {
         expect(inputHash(shuffled(value))).toBe(inputHash(value));
         expect(inputHash(crossed(value))).toBe(inputHash(value));
@@ -62,8 +62,8 @@ describe('inputHash', () => {
     );
   });
 
-  test('differs for values that differ', () => {
-    fc.assert(
+  test('differs for values that differ', async () => {
+    await fc.assert(
       fc.property(anyJson, anyJson, (one, other) => {
         fc.pre(JSON.stringify(sorted(one)) !== JSON.stringify(sorted(other)));
         expect(inputHash(one)).not.toBe(inputHash(other));

@@ -141,8 +141,8 @@ const anyPlan: fc.Arbitrary<Plan> = fc
     return fc.shuffledSubarray(list, { minLength: list.length }).map((shuffled) => ({ steps: shuffled }));
   });
 
-test('every acyclic plan is valid, and its frontier returns each step once, after the steps that it needs', () => {
-  fc.assert(
+test('every acyclic plan is valid, and its frontier returns each step once, after the steps that it needs', async () => {
+  await fc.assert(
     fc.property(anyPlan, (plan) => {
       expect(planProblems(plan, AGENTS)).toEqual([]);
       const state = evolve(INITIAL_TASK_STATE, {

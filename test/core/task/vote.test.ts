@@ -37,17 +37,17 @@ test.each([
   },
 );
 
-test('two different answers never both have a quorum', () => {
-  fc.assert(
+test('two different answers never both have a quorum', async () => {
+  await fc.assert(
     fc.property(quorum, fc.integer({ min: 2, max: 25 }), (kind, voters) => {
       expect(2 * ballotsNeeded(kind, voters)).toBeGreaterThan(voters);
     }),
   );
 });
 
-test('a decision has enough ballots, in any order of their arrival', () => {
-  fc.assert(
-    fc.property(quorum, answers, fc.infiniteStream(fc.nat()), (kind, given, order) => {
+test('a decision has enough ballots, in any order of their arrival', async () => {
+  await fc.assert(
+    fc.property(quorum, answers, fc.iterator(fc.nat(), { minLength: Infinity }), (kind, given, order) => {
       const vote = voteOf(given.length, { quorum: kind });
       const ballots = cast(given);
       const spoiled = given.length - ballots.length;
@@ -64,8 +64,8 @@ test('a decision has enough ballots, in any order of their arrival', () => {
   );
 });
 
-test('later ballots do not change a decision', () => {
-  fc.assert(
+test('later ballots do not change a decision', async () => {
+  await fc.assert(
     fc.property(quorum, answers, (kind, given) => {
       const vote = voteOf(given.length, { quorum: kind });
       const ballots = cast(given);
@@ -193,8 +193,8 @@ function reversed(value: unknown): unknown {
   );
 }
 
-test('answers that differ only in the order of fields are equal', () => {
-  fc.assert(
+test('answers that differ only in the order of fields are equal', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), (value, other) => {
       expect(canonicalJson(reversed(value))).toBe(canonicalJson(value));
       expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
@@ -213,9 +213,9 @@ test('lists in another order are different answers', () => {
   expect(canonicalJson([1, 2])).not.toBe(canonicalJson([2, 1]));
 });
 
-test('the tally does not depend on the order of the ballots', () => {
-  fc.assert(
-    fc.property(answers, fc.infiniteStream(fc.nat()), (given, order) => {
+test('the tally does not depend on the order of the ballots', async () => {
+  await fc.assert(
+    fc.property(answers, fc.iterator(fc.nat(), { minLength: Infinity }), (given, order) => {
       const ballots = cast(given);
       const shuffled = ballots
         .map((ballot) => ({ ballot, at: order.next().value as number }))

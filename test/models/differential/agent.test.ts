@@ -136,7 +136,7 @@ describe.each([6, 7] as const)('AI SDK %i', (version) => {
   test.each(INTERRUPTIONS)(
     'requests, tool runs, events and the result are the same when interrupted by %s',
     async (interruption) => {
-      const isSame = fc.asyncProperty(scenarios, async (scenario) => {
+      const isSame = fc.property(scenarios, async (scenario) => {
         const [expected, got] = [
           await runOnSdk(version, scenario),
           await runOnCadre(version, scenario, interruption),

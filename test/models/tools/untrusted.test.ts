@@ -4,8 +4,8 @@ import { UNTRUSTED_RULE, holdsUntrusted, untrusted } from '../../../src/util/unt
 
 const MARKED = /^<untrusted id="([0-9a-f]{16})" from="([^"]*)">\n([\s\S]*)\n<\/untrusted id="\1">$/;
 
-test('the end mark is only at the end, whatever the text contains', () => {
-  fc.assert(
+test('the end mark is only at the end, whatever the text contains', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.array(fc.string()), (origin, pieces) => {
       // The text contains the marks of other texts, including one of its own beginning.
       const text = pieces.reduce((all, piece) => `${all}${piece}${untrusted('a page', all)}`, '');

@@ -83,8 +83,8 @@ async function compare(command: string, content: Buffer): Promise<string> {
   });
 });
 
-test('all bytes survive decoding and encoding', () => {
-  fc.assert(
+test('all bytes survive decoding and encoding', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 500, size: 'max' }), (bytes) =>
       expect([...encodeLosslessly(decodeLosslessly(Buffer.from(bytes)))]).toEqual([...bytes]),
     ),

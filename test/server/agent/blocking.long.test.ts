@@ -10,7 +10,7 @@ let cadre: ServerCadre;
 beforeAll(async () => {
   const blocks = (name: keyof typeof runs, result: unknown) => (): unknown => {
     runs[name] += 1;
-    for (const end = Date.now() + 4000; Date.now() < end; );
+    for (const end = Date.now() + 4000; Date.now() < end;);
     return result;
   };
   cadre = await startServerCadre([

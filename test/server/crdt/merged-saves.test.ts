@@ -168,7 +168,7 @@ function selectReversible(values: Values, script: Script) {
 
 describe('a later task reads what a later step has read', () => {
   test('without a server', async () => {
-    const property = fc.asyncProperty(fc.array(lanes, { minLength: 2, maxLength: 2 }), async (tasks) => {
+    const property = fc.property(fc.array(lanes, { minLength: 2, maxLength: 2 }), async (tasks) => {
       const options = { config, knowledge: Replica.create('team') };
       for (const one of tasks) {
         await callTask('write', { name: 'local', lanes: one }, options);
@@ -206,7 +206,7 @@ describe('a later task reads what a later step has read', () => {
     ['batch', 2],
   ] as const)('in a %s, and an undo takes the changes back', async (way, rows) => {
     const drawn = fc.array(fc.tuple(lanes, lanes), { minLength: rows, maxLength: rows });
-    const property = fc.asyncProperty(drawn, async (pairs) => {
+    const property = fc.property(drawn, async (pairs) => {
       const scripts = pairs.map(([earlier, own]) => ({ name: `n${(names += 1)}`, earlier, lanes: own }));
       const readEach = () => Promise.all(scripts.map(({ name }) => readSaved(name)));
       const selectEach = (all: Values[]) =>

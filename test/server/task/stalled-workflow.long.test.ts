@@ -43,7 +43,7 @@ function team(cadre: string) {
     /** Takes workflow tasks until two of the workflow `id` have timed out. */
     stall: async (id: string) => {
       const poll = { namespace: temporal.options.namespace, taskQueue: { name: cadre }, identity: 'frozen' };
-      for (let taken = 0; taken < 2; ) {
+      for (let taken = 0; taken < 2;) {
         const task = await temporal.withDeadline(Date.now() + 70_000, () =>
           service.pollWorkflowTaskQueue(poll),
         );

@@ -299,7 +299,7 @@ test('after every workflow task, the state equals the fold of the events in the 
     for (const fact of facts) for (const { type } of projection.next(fact)) seen.add(type);
   };
   await fc.assert(
-    fc.asyncProperty(fc.array(anyTask, { minLength: AT_ONCE, maxLength: AT_ONCE }), async (drawn) => {
+    fc.property(fc.array(anyTask, { minLength: AT_ONCE, maxLength: AT_ONCE }), async (drawn) => {
       await Promise.all(drawn.map(check));
     }),
     { ...cases(1, 21), examples: [[EXAMPLES]], endOnFailure: true },

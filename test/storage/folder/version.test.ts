@@ -50,7 +50,7 @@ const anyTree = fc
 
 test('every version of a history stays readable, and a cold worker makes the same references', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(anyTree, { maxLength: 12 }), async (trees) => {
+    fc.property(fc.array(anyTree, { maxLength: 12 }), async (trees) => {
       const store = new MemoryArtifacts();
       let version = await FolderVersion.create(store, []);
       const { reference: origin } = version;
@@ -174,9 +174,9 @@ describe('a merge', () => {
     });
   });
 
-  test('joins any edits of different lines, and adds no line twice', () => {
+  test('joins any edits of different lines, and adds no line twice', async () => {
     const edits = fc.array(fc.constantFrom('', '', 'ours', 'theirs', 'both'), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(edits, (by) => {
         const textOf = (...sides: string[]): string =>
           by.map((who, at) => `${sides.includes(who) ? who : ''}${at}\n`).join('');
@@ -193,7 +193,7 @@ describe('a merge', () => {
 
   test('loses no changed file without a conflict', () =>
     fc.assert(
-      fc.asyncProperty(anyTree, anyTree, anyTree, async (base, ours, theirs) => {
+      fc.property(anyTree, anyTree, anyTree, async (base, ours, theirs) => {
         const { tree, conflicts } = await merge(base, ours, theirs);
         const paths = Object.keys(tree).map((name) => name.replace(/[*@]$/, ''));
         for (const side of conflicts.length === 0 ? [ours, theirs] : [ours])

@@ -19,13 +19,7 @@ interface Service {
 }
 
 type ServiceName =
-  | 'web'
-  | 'worker'
-  | 'postgres'
-  | 'postgres-roles'
-  | 'temporal'
-  | 'temporal-schema'
-  | 'temporal-namespace';
+  'web' | 'worker' | 'postgres' | 'postgres-roles' | 'temporal' | 'temporal-schema' | 'temporal-namespace';
 
 export interface ComposeFile {
   readonly services: Readonly<Record<ServiceName, Service>>;

@@ -18,7 +18,7 @@ export async function* bucketContents(port: number): AsyncGenerator<Stored> {
     if (!response.ok && response.status !== 404) throw new Error(`GET ${path}: status ${response.status}`);
     return Buffer.from(await response.arrayBuffer());
   };
-  for (let token: string | undefined = ''; token !== undefined; ) {
+  for (let token: string | undefined = ''; token !== undefined;) {
     const next = token === '' ? '' : `&continuation-token=${encodeURIComponent(token)}`;
     const page: string = (await get(`?list-type=2${next}`)).toString();
     for (const [, name = ''] of page.matchAll(/<Key>([^<]+)</g))

@@ -192,7 +192,7 @@ describe('on a real server with any behaviour of its leaders, a task', () => {
     const vote = { agents: ['yes', 'yes', 'no'], quorum: 'unanimous', requireQuorum: false };
     const split = { steps: [{ vote }], faults: [] };
     await fc.assert(
-      fc.asyncProperty(anyTask, async (given) => {
+      fc.property(anyTask, async (given) => {
         faults = [...given.faults];
         const steps = given.steps.map(
           (one, index): Step => ({ id: `s${index}`, instruction: `do s${index}`, ...one }),

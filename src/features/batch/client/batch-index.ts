@@ -140,7 +140,7 @@ export class BatchIndex {
   private async last(key: string): Promise<{ number: number; value: string | undefined }> {
     let value: string | undefined;
     let number = 0;
-    for (let missing = Infinity; number + 1 < missing; ) {
+    for (let missing = Infinity; number + 1 < missing;) {
       const probe = Math.min(2 * number + 1, Math.floor((number + missing) / 2));
       const content = await this.client.artifacts.recall(this.recordOf(key, probe));
       if (content === undefined) missing = probe;

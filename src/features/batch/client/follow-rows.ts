@@ -93,7 +93,7 @@ export class RowFollower {
     const { reader, signal } = this;
     const journal = new JournalStates();
     const began = performance.now();
-    for (let journalAt = JOURNAL_INTERVAL; ; ) {
+    for (let journalAt = JOURNAL_INTERVAL; ;) {
       signal.throwIfAborted();
       const waited = performance.now() - began;
       // The order matters: the last results are stored before the batch ends.

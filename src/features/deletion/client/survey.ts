@@ -274,7 +274,7 @@ class Survey {
   /** A parent that repeats a step would start a deleted child again. */
   private async refuseOpenParents({ id, parents }: Family): Promise<void> {
     for (const parent of parents) {
-      for (let name = parent; name !== undefined; ) {
+      for (let name = parent; name !== undefined;) {
         const run = await describeRun(this.client.temporal, name);
         if (run !== undefined && run.endedAt === undefined)
           throw refusal(`${name}, which started ${id}, has not ended`);

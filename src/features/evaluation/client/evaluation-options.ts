@@ -13,11 +13,7 @@ export type ScoreFunction = (row: ScorerInput) => Verdict | Promise<Verdict>;
 
 /** `fields` scores the share of equal fields: those of `expected`, or the listed ones. `judge` names an agent. */
 export type Scorer =
-  | 'exact'
-  | 'fields'
-  | { readonly fields: readonly string[] }
-  | { readonly judge: string }
-  | ScoreFunction;
+  'exact' | 'fields' | { readonly fields: readonly string[] } | { readonly judge: string } | ScoreFunction;
 
 export interface EvaluationOptions
   extends Pick<

@@ -25,8 +25,7 @@ export interface ConfigSummary {
 }
 
 export type Inspection =
-  | ConfigSummary
-  | { readonly kind: 'failed'; readonly type: FailureType; readonly message: string };
+  ConfigSummary | { readonly kind: 'failed'; readonly type: FailureType; readonly message: string };
 
 async function inspect(file: string | undefined): Promise<Inspection> {
   try {

@@ -166,7 +166,7 @@ async function untilIdle(
   let lastReached = performance.now();
   // Work that arrives during the cool-off invokes no function, so this one must take it.
   const earliestEnd = lastReached + COOL_OFF;
-  for (let lastBusy = lastReached; ; ) {
+  for (let lastBusy = lastReached; ;) {
     await delay(Math.max(0, Math.min(LOOK_INTERVAL, end - performance.now())));
     const now = performance.now();
     const { storeProblem } = worker;

@@ -24,9 +24,7 @@ export interface ComparedCall {
 }
 
 type Uncompared =
-  | NotRehearsed
-  | { readonly kind: 'pending' }
-  | { readonly kind: 'failed'; readonly message: string };
+  NotRehearsed | { readonly kind: 'pending' } | { readonly kind: 'failed'; readonly message: string };
 
 export type CallState = PlannedCall & (Uncompared | ComparedCall);
 

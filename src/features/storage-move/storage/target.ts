@@ -149,7 +149,7 @@ export class Target {
 
   private async *scan(table: Table, query: Query): AsyncGenerator<ScannedRow> {
     const { checksum, writtenAt, isData } = SQL[table];
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page: ScannedRow[] = await query(
         `SELECT path, ${checksum} AS checksum, ${writtenAt} AS "writtenAt" FROM ${this.schema}.${table}
          WHERE path > $1 AND ${isData} ORDER BY path LIMIT ${PAGE_LENGTH}`,

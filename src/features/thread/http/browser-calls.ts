@@ -47,8 +47,7 @@ export interface Claimant {
 }
 
 export type RunClaim =
-  | { readonly kind: 'granted' | 'closed' }
-  | { readonly kind: 'taken'; readonly approvalId: string };
+  { readonly kind: 'granted' | 'closed' } | { readonly kind: 'taken'; readonly approvalId: string };
 
 /** Time in ms for which other pages leave the first run to the page that has approved it. */
 const HEAD_START = 1000;

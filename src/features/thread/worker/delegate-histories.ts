@@ -32,7 +32,7 @@ export async function dropUndoneHistories(
       continue;
     }
     let standing: KeptHistory | undefined = last;
-    for (let link: KeptHistory | undefined = last; link !== undefined; ) {
+    for (let link: KeptHistory | undefined = last; link !== undefined;) {
       const before = await readStateBefore(link.turn, artifacts);
       if (before !== undefined && before.ended < oldest) break;
       if (undone.includes(link.turn)) standing = before?.delegates?.[key];

@@ -11,8 +11,7 @@ import type { PageFailure } from '../api';
 import type { TryPreview, TryRequest, TryResult } from '../try-api';
 
 type TryWork =
-  | ({ readonly type: 'preview' } & Pick<TryRequest, 'ref'>)
-  | ({ readonly type: 'try' } & TryRequest);
+  ({ readonly type: 'preview' } & Pick<TryRequest, 'ref'>) | ({ readonly type: 'try' } & TryRequest);
 
 /** The only message to the child. It may hold credentials and prompts, so it is in no file and no argument. */
 export interface TryOrder {

@@ -163,7 +163,7 @@ export class ShellProcess {
 
   private async sleep(milliseconds: number): Promise<void> {
     this.onYield?.();
-    for (const end = Date.now() + milliseconds; Date.now() < end && !this.hasEnded && !this.isStopped(); )
+    for (const end = Date.now() + milliseconds; Date.now() < end && !this.hasEnded && !this.isStopped();)
       await delay(Math.max(1, Math.min(POLL_MILLISECONDS, end - Date.now())));
   }
 }

@@ -81,7 +81,7 @@ export class LocalSession implements SandboxSession {
   private async waitForClock(): Promise<void> {
     const probe = join(this.folders.root, 'clock');
     const touch = (): number => (writeFileSync(probe, '.'), statSync(probe).ctimeMs);
-    for (const before = touch(); touch() === before; ) await delay(1);
+    for (const before = touch(); touch() === before;) await delay(1);
   }
 }
 

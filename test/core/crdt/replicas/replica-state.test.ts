@@ -446,18 +446,18 @@ describe('the state', () => {
     return JSON.stringify(snapshotOf(state));
   }
 
-  test('depends only on the messages, their order and their times', () => {
-    fc.assert(
+  test('depends only on the messages, their order and their times', async () => {
+    await fc.assert(
       fc.property(anyEvents, (events) => {
         expect(fold(events)).toBe(fold(events));
       }),
     );
   });
 
-  test('is the same if it is rebuilt from a checkpoint at any event', () => {
+  test('is the same if it is rebuilt from a checkpoint at any event', async () => {
     const isJson = ([one]: readonly [Parameters<typeof eventOf>[0], number]): boolean =>
       one.kind !== 'anything';
-    fc.assert(
+    await fc.assert(
       fc.property(anyEvents, (all) => {
         const events = all.filter(isJson);
         expect(fold(events, continuedAsNew)).toBe(fold(events));
@@ -465,7 +465,7 @@ describe('the state', () => {
     );
   });
 
-  test('can handle any message without an error', () => {
+  test('can handle any message without an error', async () => {
     const anyCorpus = fc
       .oneof(
         fc.anything({
@@ -495,7 +495,7 @@ describe('the state', () => {
         }),
       )
       .map(asJson);
-    fc.assert(
+    await fc.assert(
       fc.property(anyCorpus, (message) => {
         const before = anAgent();
         const after = heard(told(before, message), message);
@@ -512,8 +512,8 @@ describe('the state', () => {
     expect(state).toMatchObject({ refused: 3, remembered: 0 });
   });
 
-  test('can be restored from JSON', () => {
-    fc.assert(
+  test('can be restored from JSON', async () => {
+    await fc.assert(
       fc.property(anyEvents, (events) => {
         const text = fold(events.filter(([one]) => one.kind !== 'anything'));
         expect(JSON.stringify(snapshotOf(restoreAgent(JSON.parse(text))))).toBe(text);

@@ -312,7 +312,7 @@ class Run {
   /** Continues until all tasks wait. */
   goOn(): 'running' | 'left' | 'continued' {
     this.isTold ||= this.agent.cadre.random.between(0, 1) < this.agent.cadre.weather.continued;
-    for (let moved = true; moved && this.how === 'running'; ) {
+    for (let moved = true; moved && this.how === 'running';) {
       moved = false;
       for (const one of this.tasks) {
         if (this.how === 'running' && one.wait()) {
@@ -458,7 +458,7 @@ class EventQueue {
     this.added += 1;
     const event = { at, order: this.added, run };
     heap.push(event);
-    for (let index = heap.length - 1; index > 0; ) {
+    for (let index = heap.length - 1; index > 0;) {
       const parent = (index - 1) >> 1;
       if (!this.isBefore(index, parent)) return;
       this.swap(index, parent);
@@ -473,7 +473,7 @@ class EventQueue {
     if (first === undefined || first.at > end) return undefined;
     const last = heap.pop();
     if (last !== undefined && heap.length > 0) heap[0] = last;
-    for (let index = 0; ; ) {
+    for (let index = 0; ;) {
       let least = index;
       for (const child of [2 * index + 1, 2 * index + 2]) {
         if (child < heap.length && this.isBefore(child, least)) least = child;

@@ -317,9 +317,9 @@ describe('the order of calls in a step', () => {
     );
   });
 
-  test('any order of reads is excused, and no order of writes is', () => {
+  test('any order of reads is excused, and no order of writes is', async () => {
     const orders = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(orders, fc.boolean(), fc.constantFrom('look', 'refund'), (order, followsRecord, tool) => {
         const make = (id: number): ProposedCall[] => [makeCall(tool, { id })];
         // A model that follows the record makes the first call in its order that the conversation lacks.

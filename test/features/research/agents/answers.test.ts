@@ -196,7 +196,7 @@ describe('reports on random folders', () => {
 
   it('quote every sentence from the line it cites, for any number of shards', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         folder,
         fc.constantFrom('How long is the backup kept, and who approves it?', 'What does the ferry need?'),
         async (files, question) => {

@@ -168,8 +168,8 @@ describe('planShards', () => {
   });
   const documents = fc.uniqueArray(document, { selector: (one) => one.file, minLength: 1, maxLength: 60 });
 
-  it('puts every path into exactly one shard, including paths that were added after planning', () => {
-    fc.assert(
+  it('puts every path into exactly one shard, including paths that were added after planning', async () => {
+    await fc.assert(
       fc.property(documents, fc.string({ minLength: 1, maxLength: 6 }), (all, late) => {
         const listed = [...all].sort((left, right) => byCodeUnit(left.file, right.file));
         const shards = planShards(listed);

@@ -168,7 +168,7 @@ describe.each([
   ['HTML', readHtml],
   ['plain text', readPlainText],
 ])('the reader of %s', (_, read) => {
-  it('accepts any text, and its line numbers are valid and ascending', () => {
+  it('accepts any text, and its line numbers are valid and ascending', async () => {
     const piece = fc.constantFrom(
       '# ',
       '- ',
@@ -194,7 +194,7 @@ describe.each([
       '=',
       '\u{1F6A2}',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 60 }), (pieces) => {
         const text = pieces.join('');
         const lines = text.split('\n').length;

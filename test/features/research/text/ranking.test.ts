@@ -55,9 +55,9 @@ describe('score', () => {
 });
 
 describe('biasedTextRank', () => {
-  it('sums to 1 and never goes below 0', () => {
+  it('sums to 1 and never goes below 0', async () => {
     const sentence = fc.array(fc.constantFrom('probe', 'page', 'backup', 'deploy'), { maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(sentence, fc.integer({ min: 0, max: 5 })), { maxLength: 12 }),
         (drafts) => {

@@ -28,8 +28,8 @@ describe('sentences', () => {
     expect(sentences('   ')).toEqual([]);
   });
 
-  it('returns parts of the text in order, with their correct positions', () => {
-    fc.assert(
+  it('returns parts of the text in order, with their correct positions', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.constantFrom('One is. ', 'e.g. two ', 'a `b. C` ', 'Why? ', '3. ', 'x.y ', '界。', '\u00a0'),

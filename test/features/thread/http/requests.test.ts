@@ -73,36 +73,29 @@ test('the body keeps the last message, however it is split', async () => {
   const value = fc.oneof(fc.jsonValue(), fc.string({ unit: fc.constantFrom(...'"\\,[]{}é'.split('')) }));
   const limits = { maxMessageBytes: 1e6, maxRequestBytes: 1e7 };
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(value),
-      value,
-      fc.integer({ min: 1, max: 50 }),
-      async (messages, extra, size) => {
-        const bytes = Buffer.from(
-          JSON.stringify({
-            tags: ['messages', 2],
-            messages,
-            messages2: messages,
-            more: { extra, other: [1, 2] },
-          }),
-        );
-        const body = new ReadableStream<Uint8Array>({
-          start(to) {
-            for (let at = 0; at < bytes.length; at += size) to.enqueue(bytes.subarray(at, at + size));
-            to.close();
-          },
-        });
-        const expected = {
+    fc.property(fc.array(value), value, fc.integer({ min: 1, max: 50 }), async (messages, extra, size) => {
+      const bytes = Buffer.from(
+        JSON.stringify({
           tags: ['messages', 2],
-          messages: messages.slice(-1),
+          messages,
           messages2: messages,
           more: { extra, other: [1, 2] },
-        };
-        expect(JSON.stringify((await readBody(streamed(body), limits)).parsed)).toBe(
-          JSON.stringify(expected),
-        );
-      },
-    ),
+        }),
+      );
+      const body = new ReadableStream<Uint8Array>({
+        start(to) {
+          for (let at = 0; at < bytes.length; at += size) to.enqueue(bytes.subarray(at, at + size));
+          to.close();
+        },
+      });
+      const expected = {
+        tags: ['messages', 2],
+        messages: messages.slice(-1),
+        messages2: messages,
+        more: { extra, other: [1, 2] },
+      };
+      expect(JSON.stringify((await readBody(streamed(body), limits)).parsed)).toBe(JSON.stringify(expected));
+    }),
   );
 });
 

@@ -148,7 +148,7 @@ test('a fraction allows one call in several seconds', () => {
   expect(report(9100, 'a', [asks('3')]).granted).toEqual({ 3: 1000 });
 });
 
-test('calls keep both limits, however long messages and calls take', () => {
+test('calls keep both limits, however long messages and calls take', async () => {
   const turn = fc.record({ worker: fc.nat(2), before: fc.nat(300), reply: fc.nat(400), call: fc.nat(600) });
   const limit = fc.integer({ min: 1, max: 5 });
   const property = fc.property(
@@ -186,7 +186,7 @@ test('calls keep both limits, however long messages and calls take', () => {
       }
     },
   );
-  fc.assert(property, cases(50, 2000));
+  await fc.assert(property, cases(50, 2000));
 });
 
 test.each([null, { worker: 'a', turn: 1 }, { worker: 'a', turn: 1, claims: [{ id: '1', atOnce: 0 }] }])(

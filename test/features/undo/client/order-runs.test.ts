@@ -33,46 +33,50 @@ test('the largest selection can have a single key', () => {
   expect(orderRuns(runs).at(-1)).toMatchObject({ id: '0', after: [SELECTED_MAXIMUM - 2] });
 });
 
-test('runs that share a key or an owner go one by one, newest first, and only a key holds a run after a failure', () => {
+test('runs that share a key or an owner go one by one, newest first, and only a key holds a run after a failure', async () => {
   const names = fc.uniqueArray(fc.constantFrom('a', 'b', 'c'), { maxLength: 2 });
   const draw = fc.record({
     keys: names,
     owners: names,
     end: fc.constantFrom('undone', 'undone', 'failed', 'waiting'),
   });
-  fc.assert(
-    fc.property(fc.array(draw, { maxLength: 8 }), fc.infiniteStream(fc.nat()), (draws, picks) => {
-      const runs = orderRuns(
-        draws.map(({ keys, owners }, index) => ({
-          ...placed(`${index}`, -index, Object.fromEntries(keys.map((key) => [key, -index]))),
-          owners,
-        })),
-      );
-      const shares = (field: 'keys' | 'owners', a: number, b: number) =>
-        draws[a]?.[field].some((name) => draws[b]?.[field].includes(name));
-      const progress = runs.map((): RunProgress => ({ status: 'pending' }));
-      const started: number[] = [];
-      for (;;) {
-        for (const [index] of findReady(runs, progress)) {
-          for (const other of started.filter(
-            (one) => shares('keys', one, index) || shares('owners', one, index),
-          ))
-            expect([other < index, progress[other]?.status]).toEqual([true, draws[other]?.end]);
-          started.push(index);
-          progress[index] = { status: 'running' };
-        }
-        const running = started.filter((index) => progress[index]?.status === 'running');
-        const next = running[picks.next().value % running.length];
-        if (next === undefined) break;
-        progress[next] = { status: draws[next]?.end ?? 'undone' };
-      }
-      for (const index of runs.keys())
-        expect(started.includes(index)).toBe(
-          progress
-            .slice(0, index)
-            .every(({ status }, newer) => status === 'undone' || !shares('keys', newer, index)),
+  await fc.assert(
+    fc.property(
+      fc.array(draw, { maxLength: 8 }),
+      fc.iterator(fc.nat(), { minLength: Infinity }),
+      (draws, picks) => {
+        const runs = orderRuns(
+          draws.map(({ keys, owners }, index) => ({
+            ...placed(`${index}`, -index, Object.fromEntries(keys.map((key) => [key, -index]))),
+            owners,
+          })),
         );
-    }),
+        const shares = (field: 'keys' | 'owners', a: number, b: number) =>
+          draws[a]?.[field].some((name) => draws[b]?.[field].includes(name));
+        const progress = runs.map((): RunProgress => ({ status: 'pending' }));
+        const started: number[] = [];
+        for (;;) {
+          for (const [index] of findReady(runs, progress)) {
+            for (const other of started.filter(
+              (one) => shares('keys', one, index) || shares('owners', one, index),
+            ))
+              expect([other < index, progress[other]?.status]).toEqual([true, draws[other]?.end]);
+            started.push(index);
+            progress[index] = { status: 'running' };
+          }
+          const running = started.filter((index) => progress[index]?.status === 'running');
+          const next = running[picks.next().value % running.length];
+          if (next === undefined) break;
+          progress[next] = { status: draws[next]?.end ?? 'undone' };
+        }
+        for (const index of runs.keys())
+          expect(started.includes(index)).toBe(
+            progress
+              .slice(0, index)
+              .every(({ status }, newer) => status === 'undone' || !shares('keys', newer, index)),
+          );
+      },
+    ),
     { numRuns: 500 },
   );
 });

@@ -117,7 +117,7 @@ test('a task counts even if the server lists it long after its end', async () =>
 /** Refreshes until the cost has stopped loading. Returns each cost with its requests. */
 async function load(cost: TeamCost) {
   const refreshes = [];
-  for (let isLoading = true; isLoading; ) {
+  for (let isLoading = true; isLoading;) {
     let shown!: ShownCost;
     const requests = await requestsOf(async () => (shown = await cost.read('model')));
     refreshes.push({ ...shown, requests });

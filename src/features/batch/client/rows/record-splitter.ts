@@ -30,7 +30,7 @@ export class RecordSplitter {
     else if (this.length > MEGABYTE)
       throw this.strayQuote('is not closed within the limit of 1 MB per row', 'InputTooLarge');
     this.length += text.length + end.length;
-    for (let at = 0; at <= text.length; ) {
+    for (let at = 0; at <= text.length;) {
       if (this.open === undefined) {
         const cell = this.untilSeparator(text, at);
         if (!isQuoted(cell)) {

@@ -28,8 +28,7 @@ export interface ShardFindings {
 }
 
 export type FindPassagesResult =
-  | ({ readonly kind: 'found' } & ShardFindings)
-  | { readonly kind: 'refused'; readonly message: string };
+  ({ readonly kind: 'found' } & ShardFindings) | { readonly kind: 'refused'; readonly message: string };
 
 /** Arguments of {@link findPassages}. */
 export interface PassageRequest {

@@ -23,8 +23,7 @@ export interface Survey {
 }
 
 export type SurveyResult =
-  | ({ readonly kind: 'surveyed' } & Survey)
-  | { readonly kind: 'refused'; readonly message: string };
+  ({ readonly kind: 'surveyed' } & Survey) | { readonly kind: 'refused'; readonly message: string };
 
 /**
  * Default times in seconds, used if the sample is too small: per indexed document, and per byte of Markdown
