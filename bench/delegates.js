@@ -14,7 +14,6 @@ const { install } = require('./peers/install');
 const { versionOf } = require('./peers/programs');
 
 const PACKAGES = ['ai', '@temporalio/ai-sdk', '@dbos-inc/dbos-sdk', '@dbos-inc/vercel-ai'];
-const PEERS_NODE_MINIMUM = 22;
 
 /** With the instant model and one task at a time, there are `singleRounds` samples of `inSequence` tasks. */
 const FULL = { rounds: 3, singleRounds: 5, warmUps: 30, inSequence: 8, atOnce: 20, wide: 40 };
@@ -24,10 +23,6 @@ async function run({ quick, systems: names }) {
   const sizes = quick ? QUICK : FULL;
   const chosen = chooseByName(SETUPS, names);
   const hasPeers = chosen.some(isPeer);
-  if (hasPeers && Number.parseInt(process.versions.node, 10) < PEERS_NODE_MINIMUM)
-    throw new Error(
-      `The peers need Node ${PEERS_NODE_MINIMUM} or newer, but this is ${process.version}. Use a newer Node, or pass --systems cadre.`,
-    );
   if (hasPeers) await install('delegates');
   const world = await startWorld();
   const systems = chosen.map((setup) => new System(setup, world));

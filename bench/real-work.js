@@ -62,7 +62,6 @@ async function prepareSystems(provider) {
     if (missing !== undefined) console.error(`  ${name} is left out: ${missing}`);
   const system = (folder, { variant, variables } = {}) => ({
     driver: require.resolve(`./peers/${folder}/driver`),
-    execPath: installed.restate.execPath,
     variant,
     variables: { CADRE_MODEL_URL: provider.url, ...variables },
   });

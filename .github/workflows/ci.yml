@@ -12,18 +12,12 @@ jobs:
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 22, 24]
     steps:
       - uses: actions/checkout@v7
         with:
           # Some tests read the last release from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up
-        with:
-          node: ${{ matrix.node }}
       - run: bash .ci/run
 
   macos:
@@ -35,6 +29,4 @@ jobs:
           # Some tests read the last release from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up
-        with:
-          node: 24
       - run: npm test

@@ -22,8 +22,6 @@ jobs:
           # Some tests read the last release from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up
-        with:
-          node: 24
       - run: npm run test:${{ matrix.suite }}
 
   newest-sdk:
@@ -32,8 +30,6 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/set-up
-        with:
-          node: 24
       - run: npm run test:shipped
         env:
           CADRE_TEST_SDK: latest,1.24.0

@@ -20,14 +20,12 @@ const PEERS = {
 const QUIET = { SCARF_ANALYTICS: 'false', DO_NOT_TRACK: '1' };
 
 /**
- * Installs a peer if necessary. Peers without packages need no installation. Resolves to `{ execPath }`, the
- * Node version for its driver, or to `{ missing }`, a sentence that says why the peer cannot run here.
- * Rejects with npm's output.
+ * Installs a peer if necessary. Peers without packages need no installation. Resolves to `{ missing }`,
+ * a sentence that says why the peer cannot run here, or to `{}`. Rejects with npm's output.
  */
 async function install(name, { say = (line) => console.error(line) } = {}) {
   const place = join(__dirname, name);
-  const setup = setupOf(place);
-  const missing = setup.missing?.();
+  const missing = setupOf(place).missing?.();
   if (missing !== undefined) return { missing };
   if (existsSync(join(place, 'package.json')) && !isInstalled(place)) {
     say(`Installing ${name} for the benchmark (npm ci in bench/peers/${name}): ${PEERS[name] ?? 'a while'}.`);
@@ -36,7 +34,7 @@ async function install(name, { say = (line) => console.error(line) } = {}) {
     writeFileSync(stampOf(place), fingerprint(place));
     say(`  ${((performance.now() - began) / 1000).toFixed(0)} s`);
   }
-  return { execPath: setup.execPath ?? process.execPath };
+  return {};
 }
 
 function setupOf(place) {

@@ -1,5 +1,5 @@
 /**
- * Starts programs that are not written in Node, for the drivers of the peers. Needs only Node 20 or newer.
+ * Starts programs that are not written in Node, for the drivers of the peers.
  */
 const { spawn } = require('node:child_process');
 const { once } = require('node:events');

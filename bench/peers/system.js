@@ -26,10 +26,10 @@ class System {
   #ended = false;
   #folder = mkdtempSync(join(tmpdir(), 'cadre-bench-'));
 
-  /** `driver`: path of the program. `execPath`: the Node that runs it. `variables`: added to its environment. */
-  constructor({ driver, execPath = process.execPath, variables = {} }) {
+  /** `driver`: path of the program. `variables`: added to its environment. */
+  constructor({ driver, variables = {} }) {
     this.child = fork(driver, [], {
-      execPath,
+      process.execPath,
       env: { ...cleanEnvironment(), ...variables },
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });

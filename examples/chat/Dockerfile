@@ -1,5 +1,5 @@
 # One image for the web app and the workers. It needs a packed Cadre in this folder: npm pack ../..
-FROM node:24-slim
+FROM node:26-slim
 # The worker needs the system's certificates for TLS. Slim images have none.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 WORKDIR /app

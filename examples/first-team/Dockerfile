@@ -1,4 +1,4 @@
-FROM node:24-slim
+FROM node:26-slim
 # The worker needs the system's certificates for TLS. Slim images have none.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 WORKDIR /app

@@ -1,5 +1,5 @@
 /** Symbol under which Node's `fetch` stores its dispatcher. Programs replace it to use a proxy. */
-const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
+const DISPATCHER = Symbol.for('undici.globalDispatcher.2');
 
 interface Dispatcher {
   dispatch(options: object, handler: unknown): boolean;

@@ -156,10 +156,7 @@ function workflowOptions(
   };
 }
 
-/**
- * The SDK aborts workflow code after 5 s on the clock, even if the process was frozen for most of that time.
- * On Node 20, that can end the process.
- */
+/** The SDK aborts workflow code after 5 s on the clock, even if the process was frozen for most of that time. */
 function freezeAllowance(): object {
   // In debug mode, the SDK has no limit.
   const isDebugMode = /^(1|t|true)$/i.test(process.env['TEMPORAL_DEBUG'] ?? '');

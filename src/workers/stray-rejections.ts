@@ -13,9 +13,6 @@ const OWN = Symbol.for('cadre.strayRejections');
 /** With these flags, Node does not end the process for a rejection. */
 const LENIENT = /--unhandled-rejections[= ](?:warn|none)/;
 
-/** Node 24 calls the listeners in the context of the code that rejects a promise, not of the code that has made it. */
-const LOSES_CONTEXT = Number.parseInt(process.versions.node, 10) >= 24;
-
 /** Returns its argument as the new instance, so that a subclass adds its private fields to that object. */
 // oxlint-disable-next-line typescript/no-extraneous-class -- Only a constructor can give an object a private field.
 class Given {
@@ -25,7 +22,8 @@ class Given {
 }
 
 /**
- * Stores on a promise the activity in which it was made. A shared connection may reject it from outside of any activity.
+ * Stores on a promise the activity in which it was made. Node calls the listeners in the context of the code that
+ * rejects it, and a shared connection may do that from outside of any activity.
  * A WeakMap of all promises would cost an eighth of a worker's CPU time.
  */
 class PromiseOrigin extends Given {
@@ -77,7 +75,7 @@ export function containStrayRejections(): () => void {
     process.on('rejectionHandled', () => undefined);
   }
   workers += 1;
-  if (LOSES_CONTEXT) stopNoting ??= promiseHooks.onInit(noteOrigin) as () => void;
+  stopNoting ??= promiseHooks.onInit(noteOrigin) as () => void;
   return () => {
     workers -= 1;
     if (workers > 0) return;

@@ -1,7 +1,7 @@
 // Tests calls that a server rejects. A local gRPC server rejects them, because Temporal's server has no such
 // setting.
 import { type AddressInfo } from 'node:net';
-import { type Http2Server, createServer } from 'node:http2';
+import { type Http2Server, type ServerHttp2Stream, createServer } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ServiceError } from '@temporalio/client';
 import { google, temporal } from '@temporalio/proto';
@@ -20,7 +20,7 @@ let statuses: number[];
 beforeEach(async () => {
   statuses = [];
   server = createServer();
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     const status = statuses.shift() ?? 0;
     const headers = { ':status': 200, 'content-type': 'application/grpc' };
     if (status !== 0) return stream.respond({ ...headers, 'grpc-status': status }, { endStream: true });

@@ -1,7 +1,7 @@
 // Drives the app in `existing-chat/` in Chromium, before and after the diffs of the guide. `next dev` runs it in React's strict mode.
 import { randomUUID } from 'node:crypto';
 import { cpSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { pickPort } from '../../src/workers/local-server';
 import { type Script, ScriptedModel } from '../../src/testing/scripted-model';
@@ -11,7 +11,6 @@ import { Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
 import { ModelGate, type Pause } from '../support/model-gate';
-import { findNode24 } from '../support/node-24';
 import { codeBlocks } from './code-blocks';
 import { AppDatabase } from './app-database';
 
@@ -53,9 +52,7 @@ const install = (name: string): Promise<string> =>
 const program = (name: string): string => join(project.folder.path, 'node_modules', '.bin', name);
 
 beforeAll(async () => {
-  // AI SDK 7 does not support Node 20.
-  const PATH = `${dirname(findNode24())}${delimiter}${process.env['PATH']}`;
-  project = new InstalledProject({}, { PATH });
+  project = new InstalledProject();
   const { folder } = project;
   cpSync(join(__dirname, 'existing-chat'), folder.path, { recursive: true });
   for (const file of ['package.json', 'package-lock.json'])
@@ -68,7 +65,6 @@ beforeAll(async () => {
   folder.write('.env.local', `OPENAI_BASE_URL=${gate.url}\nOPENAI_API_KEY=scripted-key\nDATABASE_PATH=db\n`);
   db = new AppDatabase(join(folder.path, 'db'));
   cli = new Cli(folder, {
-    PATH,
     TEMPORAL_ADDRESS: server.address,
     NEXT_TELEMETRY_DISABLED: '1',
     NODE_OPTIONS: `--require ${JSON.stringify(join(ROOT, 'test', 'support', 'local-fetch.js'))}`,

@@ -1,10 +1,9 @@
 // Installs the package with each package manager and with the lowest and the newest Temporal SDK. Needs the npm registry.
 import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { delimiter, dirname, join, posix } from 'node:path';
+import { join, posix } from 'node:path';
 import { ROOT } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
-import { findNode24 } from '../support/node-24';
 import { SOAK } from '../support/size';
 
 const SDK = ['worker', 'workflow', 'activity', 'client', 'common', 'proto', 'testing'];
@@ -86,8 +85,6 @@ afterEach(() => {
 function newProject(manager: string, manifest = {}): InstalledProject {
   const project = new InstalledProject(manifest, {
     TEMPORAL_ADDRESS: server.address,
-    // npm 12 does not run on Node 20.
-    ...(manager === 'npm 12' && { PATH: `${dirname(findNode24())}${delimiter}${process.env['PATH']}` }),
   });
   if (manager === 'pnpm') project.folder.write('pnpm-workspace.yaml', PNPM_SETTINGS);
   projects.push(project);

@@ -6,21 +6,14 @@ import { TemporaryFolder } from '../support/temporary-folder';
 
 const checkout = TemporaryFolder.ofEachTest();
 
-/** Makes the fake npm print the version of its Node. */
-const PRINT_VERSION = 'node --version >&2';
-
 function writeProgram(path: string, body: string): void {
   chmodSync(checkout.write(path, `#!/bin/sh\n${body}\n`), 0o755);
 }
 
-/**
- * `npm`: the script of the fake npm, after it has printed its arguments.
- * The fake Node finds Node 24 if the checkout has the folder `node-24`.
- */
+/** `npm`: the script of the fake npm, after it has printed its arguments. */
 function run(npm: string, ...args: string[]) {
   const script = checkout.write('.ci/run', readFileSync(join(__dirname, '..', '..', '.ci', 'run'), 'utf8'));
-  const node = 'case "$1" in --version) echo v20 ;; */find-node-24.js) cd node-24 && pwd ;; esac';
-  const programs = { node, bwrap: '', npm: `echo "npm $*" >&2\n${npm}` };
+  const programs = { node: '', bwrap: '', npm: `echo "npm $*" >&2\n${npm}` };
   for (const [name, body] of Object.entries(programs)) writeProgram(`bin/${name}`, body);
   const { status, stdout, stderr } = spawnSync('bash', [script, ...args], {
     encoding: 'utf8',
@@ -40,19 +33,6 @@ test('it passes its option to the three suites, and exits with 0 if all checks p
   const { status, stderr } = run('', '--keep-passes');
   expect(status).toBe(0);
   expect(stderr.match(/test.* -- --keep-passes$/gm)).toHaveLength(3);
-});
-
-test('it runs only the system tests on Node 24', () => {
-  writeProgram('node-24/node', 'echo v24');
-  const { stderr } = run(PRINT_VERSION, '--keep-passes');
-  expect(stderr.match(/.*\nv24/g)).toEqual(['npm run --silent test:system -- --keep-passes\nv24']);
-  expect(stderr).not.toContain('not available');
-});
-
-test('it runs the system tests on the current Node if Node 24 is not available, and says so', () => {
-  const { status, stderr } = run(PRINT_VERSION);
-  expect(status).toBe(0);
-  expect(stderr).toMatch(/Node 24 is not available.* v20\.\nnpm run --silent test:system --\nv20/);
 });
 
 test('it refuses an argument that would narrow the suites', () => {

@@ -1,6 +1,6 @@
-// Installs the package next to the newest AI SDK 7 and 6, and runs the files in `sdk7/` on Node 24.
+// Installs the package next to the newest AI SDK 7 and 6, and runs the files in `sdk7/`.
 import { cpSync, readFileSync, rmSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
@@ -9,7 +9,6 @@ import { step } from '../support/agents';
 import { Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
-import { findNode24, hasNode24 } from '../support/node-24';
 
 const PATIENCE = 120_000;
 jest.setTimeout(5 * PATIENCE);
@@ -21,7 +20,7 @@ const REACT = [
   'react-test-renderer@19',
   '@types/react@19',
   '@types/react-test-renderer@19',
-  '@types/node@24',
+  '@types/node@26',
 ];
 const CALLS = [
   { name: 'look', input: { order: 'A' } },
@@ -29,8 +28,7 @@ const CALLS = [
   { name: 'refund', input: { order: 'A' } },
 ];
 
-(hasNode24() ? describe : describe.skip)('on Node 24', () => {
-  let node: string;
+describe('the installed package', () => {
   let project: InstalledProject;
   let server: DevServer;
   let model: ScriptedModel;
@@ -38,11 +36,7 @@ const CALLS = [
   let cli: Cli;
 
   beforeAll(async () => {
-    node = findNode24();
-    project = new InstalledProject(
-      { type: 'module' },
-      { PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` },
-    );
+    project = new InstalledProject({ type: 'module' });
     const { folder } = project;
     const { tarball } = await packRepository(project);
     const flags = [
@@ -93,7 +87,12 @@ const CALLS = [
   });
 
   async function startWorker(config: string): Promise<CliProcess> {
-    const worker = cli.spawn(node, [join('node_modules', '.bin', 'cadre'), 'worker', '--config', config]);
+    const worker = cli.spawn(process.execPath, [
+      join('node_modules', '.bin', 'cadre'),
+      'worker',
+      '--config',
+      config,
+    ]);
     await until(
       () => worker.child.exitCode !== null || `${worker.stdout}${worker.stderr}`.includes('ready'),
       PATIENCE,
@@ -191,7 +190,7 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
   });
 
   test('`useChat` shows an approval and the answer', async () => {
-    const { code, stdout, stderr } = await cli.spawn(node, ['chat.mts']).ended;
+    const { code, stdout, stderr } = await cli.spawn(process.execPath, ['chat.mts']).ended;
     expect([code, code === 0 ? '' : stderr]).toEqual([0, '']);
     expect(JSON.parse(stdout)).toEqual(
       expect.arrayContaining([
@@ -203,7 +202,7 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
   });
 
   test.each(['oldest6', 'ai6', 'oldest7', 'ai'])('two pages of %s follow one thread', async (sdk) => {
-    const { code, stderr } = await cli.spawn(node, ['follow.mjs', sdk]).ended;
+    const { code, stderr } = await cli.spawn(process.execPath, ['follow.mjs', sdk]).ended;
     expect([code, code === 0 ? '' : stderr]).toEqual([0, '']);
     expect(notes()).toEqual(['look A', 'refund A']);
   });
@@ -216,7 +215,7 @@ modelAgent({ ...common, instructions: 'Help.', tools: { t: { description: 't', i
     let worker: CliProcess;
 
     async function play(situation: string, inTheMiddle?: () => Promise<void>): Promise<Pages> {
-      const pages = cli.spawn(node, [join('differential', 'run.mts'), situation]);
+      const pages = cli.spawn(process.execPath, [join('differential', 'run.mts'), situation]);
       await until(
         () => pages.child.exitCode !== null || pages.stdout.includes('in the middle'),
         3 * PATIENCE,

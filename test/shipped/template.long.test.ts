@@ -7,7 +7,7 @@ import { cacheFolder } from '../../src/storage/folders';
 import { Cli, type Ended } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 
-const VERSION = '1.64.0';
+const VERSION = '1.65.0';
 const MINUTES = 60_000;
 const folder = TemporaryFolder.ofEachTest();
 const run = promisify(execFile);
@@ -52,7 +52,7 @@ test(
       'MODE=a=b',
       'lambda.js',
     ]);
-    expect(built).toMatchObject({ runtime: 'nodejs24.x' });
+    expect(built).toMatchObject({ runtime: 'nodejs26.x' });
     const template = String(built['template']);
     expect(await lint(template)).toMatchObject({ code: 0, stdout: '' });
 

@@ -1,13 +1,12 @@
 // Runs examples/chat/compose.yaml without a Docker engine. The example and Cadre come from the packed package.
 import { copyFileSync, cpSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { basename, delimiter, dirname, join, relative } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import type { Page } from 'playwright-core';
 import { supportScript } from '../../examples/chat/script';
 import { ScriptedModel } from '../../src/testing/scripted-model';
 import { browserTest, useBrowser } from '../support/browser';
 import { InstalledProject, packRepository } from '../support/installed-project';
 import { ModelGate } from '../support/model-gate';
-import { findNode24 } from '../support/node-24';
 import {
   type ComposeFile,
   ComposeProcesses,
@@ -35,8 +34,7 @@ async function send(page: Page, text: string): Promise<void> {
   let compose: ComposeProcesses;
 
   beforeAll(async () => {
-    const PATH = `${dirname(findNode24())}${delimiter}${process.env['PATH']}`;
-    project = new InstalledProject({}, { PATH, NEXT_TELEMETRY_DISABLED: '1' });
+    project = new InstalledProject({}, { NEXT_TELEMETRY_DISABLED: '1' });
     example = join(project.folder.path, 'package', 'examples', 'chat');
     const { tarball } = await packRepository(project);
     await project.run('tar', 'xzf', tarball);
@@ -97,7 +95,7 @@ async function send(page: Page, text: string): Promise<void> {
     expect(paths.filter((path) => path.endsWith('.node'))).toEqual([]);
     const cwd = join(project.folder.path, 'function');
     for (const path of paths) cpSync(path, join(cwd, relative(example, path)));
-    const { stdout } = await run(findNode24(), ['-p', "typeof require('pg').Pool"], { cwd, env: {} });
+    const { stdout } = await run(process.execPath, ['-p', "typeof require('pg').Pool"], { cwd, env: {} });
     expect(stdout).toBe('function\n');
   });
 

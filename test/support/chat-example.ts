@@ -3,7 +3,7 @@
  * test file.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { supportScript } from '../../examples/chat/script';
 import { pickPort } from '../../src/workers/local-server';
@@ -14,7 +14,6 @@ import { Cli, type CliProcess, until } from './cli';
 import { type DevServer, startDevServer } from './dev-server';
 import { InstalledProject, packRepository } from './installed-project';
 import { ModelGate } from './model-gate';
-import { findNode24 } from './node-24';
 import { TemporaryFolder } from './temporary-folder';
 
 export const PATIENCE = 120_000;
@@ -67,8 +66,6 @@ beforeEach(async () => {
   refundsFile = join(folder.path, 'refunds.log');
   bookingsFile = join(folder.path, 'bookings.log');
   cli = new Cli(folder, {
-    // AI SDK 7 does not support Node 20.
-    PATH: `${dirname(findNode24())}${delimiter}${process.env['PATH']}`,
     // npm and Cadre keep their settings and downloads there.
     HOME: process.env['HOME'] ?? '',
     CADRE_CACHE: cacheFolder(),
@@ -122,7 +119,7 @@ export function start(
   environment: Record<string, string>,
   ready: RegExp,
 ): Promise<CliProcess> {
-  started = cli.spawn(findNode24(), [join(example, 'start.js'), ...args], environment);
+  started = cli.spawn(process.execPath, [join(example, 'start.js'), ...args], environment);
   return whenReady(started, ready, /Ready in/);
 }
 

@@ -1,15 +1,11 @@
 name: set-up
 description: Installs Node.js and the tools that fetch the servers for the tests
-inputs:
-  node:
-    description: Version of Node.js
-    required: true
 runs:
   using: composite
   steps:
     - uses: actions/setup-node@v7
       with:
-        node-version: ${{ inputs.node }}
+        node-version-file: .nvmrc
         cache: npm
     # If the servers cannot be downloaded, Go builds one and Maven fetches the other.
     - uses: actions/setup-go@v7
@@ -19,7 +15,7 @@ runs:
     - uses: actions/setup-java@v6
       with:
         distribution: temurin
-        java-version: 21
+        java-version: 25
     # Installs Valkey, PostgreSQL and the S3 server for the tests that need them.
     - uses: mamba-org/setup-micromamba@v3
     - uses: actions/cache@v6

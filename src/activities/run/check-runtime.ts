@@ -8,6 +8,6 @@ export function checkRuntime(tasks: readonly Pick<Task, 'name' | 'run'>[]): void
   if (task === undefined) return;
   throw new CadreError(
     'ConfigInvalid',
-    `The task "${task.name}" has a \`run\` function, which Bun cannot run. Use Node.js 20.19 or newer for workers and tests. Clients work on Bun`,
+    `The task "${task.name}" has a \`run\` function, which Bun cannot run. Use Node.js 26 or newer for workers and tests. Clients work on Bun`,
   );
 }

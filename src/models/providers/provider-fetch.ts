@@ -11,7 +11,7 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 /** Refuses redirects, since they would send the API key to another host. */
 export const providerFetch: typeof fetch = async (address, init) => {
   await flushWordings();
-  // With `redirect: 'error'`, Node 20 ignores an abort of the response after a garbage collection.
+  // With `redirect: 'error'`, Node can ignore an abort of the response after a garbage collection.
   const response = await fetch(address, { ...init, redirect: 'manual', ...withoutTimeouts() });
   if (!REDIRECTS.includes(response.status)) return withStatusOfError(response);
   await response.body?.cancel();

@@ -20,8 +20,7 @@ export function wellFormed<Value>(value: Value): Value {
 
 /** Nearly every prompt has none, and need not be copied. */
 function hasLoneSurrogate(value: unknown): boolean {
-  // Node 20 has this method, but the types of ES2023 lack it.
-  if (typeof value === 'string') return !(value as unknown as { isWellFormed(): boolean }).isWellFormed();
+  if (typeof value === 'string') return !value.isWellFormed();
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
   if (Array.isArray(value)) return value.some(hasLoneSurrogate);
   return Object.entries(value).some(([key, one]) => hasLoneSurrogate(key) || hasLoneSurrogate(one));

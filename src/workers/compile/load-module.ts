@@ -79,8 +79,7 @@ function isTypeScript(file: string): boolean {
 }
 
 /**
- * Creates a loader for TypeScript. Node 20 cannot load it, and later versions support neither enums nor
- * imports without a file extension.
+ * Creates a loader for TypeScript. Node itself supports neither enums nor imports without a file extension.
  */
 function loader(file: string, tsconfigPaths: boolean): ReturnType<typeof CreateJiti> {
   // Loaded only if the project uses TypeScript.

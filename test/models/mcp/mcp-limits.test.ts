@@ -85,7 +85,7 @@ test.each([
 });
 
 test("a call may be silent for longer than the timeouts of Node's fetch", async () => {
-  const key = Symbol.for('undici.globalDispatcher.1');
+  const key = Symbol.for('undici.globalDispatcher.2');
   // `fetch` reads the process's own global object, and Cadre that of this test file.
   const outer = runInThisContext('void Response, globalThis') as Record<symbol, object>;
   const usual = outer[key] as object;

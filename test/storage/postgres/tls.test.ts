@@ -182,7 +182,7 @@ host all either 127.0.0.1/32 scram-sha-256
           .once('data', () => {
             socket.write(answer === undefined ? 'N' : 'S');
             if (answer === undefined) {
-              socket.on('data', (data) => received.push(data));
+              socket.on('data', (data: Buffer) => received.push(data));
               return;
             }
             const secure = new TLSSocket(socket, {
@@ -194,7 +194,7 @@ host all either 127.0.0.1/32 scram-sha-256
               .on('error', () => undefined)
               .once('data', () => {
                 secure.write(Buffer.concat(answer));
-                secure.on('data', (data) => {
+                secure.on('data', (data: Buffer) => {
                   received.push(data);
                   secure.end();
                 });

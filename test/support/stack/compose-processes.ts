@@ -4,7 +4,6 @@ import { readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { fetchServerBinary, pickPort } from '../../../src/workers/local-server';
 import { cacheFolder } from '../../../src/storage/folders';
-import { findNode24 } from '../node-24';
 import { PostgresServer, runSql } from '../postgres-server';
 import { TemporaryFolder } from '../temporary-folder';
 import { installCompose, installTemporal, run } from './install';
@@ -100,9 +99,7 @@ export class ComposeProcesses {
       value === null ? [] : [[key, this.localize(value, service)] as const],
     );
     const env = {
-      PATH: [this.folder.path, dirname(findNode24()), this.postgres?.bin, process.env['PATH']].join(
-        delimiter,
-      ),
+      PATH: [this.folder.path, this.postgres?.bin, process.env['PATH']].join(delimiter),
       HOME: dirname(this.folder.write(`home-${this.processes.length}/.keep`, '')),
       NEXT_TELEMETRY_DISABLED: '1',
       AWS_EC2_METADATA_DISABLED: 'true',

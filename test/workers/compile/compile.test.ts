@@ -97,7 +97,7 @@ test.each([false, true])('a function follows it too (local: %s)', async (local) 
     entryPoints: ['main.ts'],
     outfile: 'bundle.cjs',
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     bundle: true,
     minify: true,
     keepNames: true,

@@ -4,17 +4,15 @@ import { installedSdkProblem, sdkCopies, sdkProblem, sdkVersion } from '../../..
 import { builtBundle } from '../../../workers/bundle/workflow-bundle';
 import { type Finding, ok } from './finding';
 
-const NODE_MINIMUM = [20, 19] as const;
+const NODE_MINIMUM = 26;
 /** Earlier versions lose a workflow task if the next one arrives while a local activity runs. */
 const SDK_RECOMMENDED_MINOR = 27;
 
 export function checkNode(): Finding {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  const [needMajor, needMinor] = NODE_MINIMUM;
-  if (major > needMajor || (major === needMajor && minor >= needMinor))
-    return ok('Node', process.versions.node);
-  const message = `${process.versions.node} is older than ${needMajor}.${needMinor}`;
-  return { check: 'Node', kind: 'failed', message, fix: 'Install Node 20.19 or newer.' };
+  const version = process.versions.node;
+  if (Number.parseInt(version, 10) >= NODE_MINIMUM) return ok('Node', version);
+  const message = `${version} is older than ${NODE_MINIMUM}`;
+  return { check: 'Node', kind: 'failed', message, fix: `Install Node ${NODE_MINIMUM} or newer.` };
 }
 
 export function checkTemporalSdk(): Finding {

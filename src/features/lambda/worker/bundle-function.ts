@@ -65,7 +65,7 @@ export async function bundleFunction(
     outdir: folder,
     bundle: true,
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     format: 'esm',
     banner: { js: COMMON_JS },
     define: { __CADRE_FUNCTION__: JSON.stringify(built) },

@@ -23,7 +23,7 @@ export interface BubblewrapOptions {
    * write there. Debian's Java and Maven need no entry, but do not get /etc/maven/settings.xml. Default: none.
    */
   readonly programs?: readonly string[];
-  /** Memory that each process can allocate, in MiB. Node 24 needs more than the 512 that it reserves. Default 2,048. */
+  /** Memory that each process can allocate, in MiB. Node needs more than the 512 that it reserves. Default 2,048. */
   readonly memoryMiB?: number;
   /** Number of processes and threads. Linux does not apply it if the worker runs as root. Default 512. */
   readonly processes?: number;

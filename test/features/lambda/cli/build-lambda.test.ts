@@ -35,7 +35,7 @@ test('a folder with other files is not changed', async () => {
   folder.write('lambda.js', HANDLER);
   folder.write('workflows.js', '');
   expect(await refusal('lambda.js', '--out', '.')).toContain('Expected an empty folder');
-  // The folder is also the home directory, in which Node 24 keeps its compiled code.
+  // The folder is also the home directory, in which Node keeps its compiled code.
   const names = readdirSync(folder.path).filter((name) => name !== '.cache');
   expect(names.sort()).toEqual(['lambda.js', 'node_modules', 'workflows.js']);
 });

@@ -1,7 +1,7 @@
 // `cadre dev --serverless`: a team without a running worker, on a real Temporal server with its worker controller.
 import { readFileSync } from 'node:fs';
 import { type AddressInfo } from 'node:net';
-import { type Http2Server, createServer } from 'node:http2';
+import { type Http2Server, type ServerHttp2Stream, createServer } from 'node:http2';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { CadreClient } from '../../../../src/assembly/cadre-client';
@@ -226,7 +226,7 @@ test('a server that cannot invoke functions is rejected, with the reason', async
 /** Starts a server at `address` that only reports its version. */
 async function listen(version: string): Promise<Http2Server> {
   const server = createServer();
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     // gRPC message with one field, the text `server_version`.
     const field = Buffer.concat([Buffer.from([0x0a, version.length]), Buffer.from(version)]);
     stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });

@@ -65,7 +65,7 @@ test('runs that share a key or an owner go one by one, newest first, and only a 
             progress[index] = { status: 'running' };
           }
           const running = started.filter((index) => progress[index]?.status === 'running');
-          const next = running[picks.next().value % running.length];
+          const next = running[(picks.next().value ?? 0) % running.length];
           if (next === undefined) break;
           progress[next] = { status: draws[next]?.end ?? 'undone' };
         }

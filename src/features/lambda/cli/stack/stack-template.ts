@@ -10,7 +10,7 @@ import type { Architecture } from '../../worker/build-function';
 import type { StackSettings } from './stack-settings';
 
 /** Lambda supports this runtime until April 2028. */
-export const RUNTIME = 'nodejs24.x';
+export const RUNTIME = 'nodejs26.x';
 
 export interface StackCode {
   /** Folder of the function, relative to the template. */
