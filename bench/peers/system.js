@@ -29,7 +29,6 @@ class System {
   /** `driver`: path of the program. `variables`: added to its environment. */
   constructor({ driver, variables = {} }) {
     this.child = fork(driver, [], {
-      process.execPath,
       env: { ...cleanEnvironment(), ...variables },
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });

@@ -73,7 +73,7 @@ async function main() {
       `  visits: ${JSON.stringify(visits.value)}, by ${[...new Set(visits.entries.map(({ by }) => by))].join(' and ')}`,
     );
     const { agree } = await client.knowledge.check();
-    const isRight = agree && visits.value >= 3 && notes.value.includes('the north gate is closed');
+    const isRight = agree && Number(visits.value) >= 3 && notes.value.includes('the north gate is closed');
     console.log(isRight ? '✓ no changes were lost' : '✗ some changes were lost');
     process.exitCode = isRight ? 0 : 1;
   } finally {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fitJson } from '../../src/activities/telemetry/fit-json';
 import { cases } from '../support/size';
 

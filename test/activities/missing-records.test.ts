@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { agentActivity } from '../../src/activities/agent-activity';
 import type { AgentContext } from '../../src/activities/agent-context';
 import type { AnyAgent } from '../../src/activities/define-agent';

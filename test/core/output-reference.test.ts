@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fillInput, outputReferences, writeReference } from '../../src/core/task/output-reference';
 
 const OUTPUT = { name: 'Ada', email: null, orders: [{ id: 'o-1' }, { id: 'o-2' }], 'a.b': { '\\': 1 } };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PromptMessage } from '../../src/core/prompts/prompt-message';
 import { type PromptEntry, packPrompt, readPrompts } from '../../src/core/prompts/sent-prompts';
 import { promptMessage } from '../../src/storage/transcript/prompt-messages';

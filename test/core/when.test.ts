@@ -1,5 +1,5 @@
 // Unit tests of times that people type.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utc } from '../../src/core/text/details-text';
 import { assumesUtc, parseWhen } from '../../src/core/time/when';
 import { stamp } from '../../src/format/units';

@@ -5,7 +5,7 @@ import { createAnthropic } from '@ai-sdk/anthropic';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { z } from 'zod';
 import { agentActivity } from '../../src/activities/agent-activity';
-import { ToolLoopAgent, type ToolSet, tool } from 'ai';
+import { ToolLoopAgent, tool } from 'ai';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { modelAgent } from '../../src/models/model-agent';
 import { openModel } from '../../src/models/providers/providers';
@@ -206,7 +206,7 @@ test('a write in the same answer in which the provider itself has read untrusted
     agent: new ToolLoopAgent({
       model: searching,
       tools: {
-        web_search: createAnthropic({ apiKey: 'any' }).tools.webSearch_20250305({}) as ToolSet[string],
+        web_search: createAnthropic({ apiKey: 'any' }).tools.webSearch_20250305({}),
         send: tool({ inputSchema: to, execute: ({ to: who }) => void world.forbidden.push(who) }),
       },
     }),

@@ -1,5 +1,5 @@
 // Texts in legacy encodings are listed as the bytes that the program `iconv` writes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { textOf } from '../../src/features/batch/client/rows/source-text';
 import { withTextFiles } from '../../src/models/providers/text-files';
 import {

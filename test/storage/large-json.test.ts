@@ -1,5 +1,5 @@
 // Compares JSON of large values in parts with the results of JSON.stringify and JSON.parse.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { strictJson } from '../../src/core/values/strict-json';
 import { isSmall, readJson, writeJson } from '../../src/util/files/large-json';
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ArtifactStore } from '../../src/storage/artifact-store';
 
 const text = (content: Uint8Array | undefined): string | undefined =>

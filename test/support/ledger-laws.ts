@@ -1,5 +1,5 @@
 /** Tests that every implementation of `EffectLedger` must pass. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Effect, EffectLedger, EffectStanding, Intent } from '../../src/storage/ledger/effect-ledger';
 
 export const EFFECT: Effect = { action: 'task/run/pay/act', agent: 'payer', name: 'charge' };

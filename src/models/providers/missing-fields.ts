@@ -49,7 +49,7 @@ function completeResponse(error: unknown): Response | undefined {
     if (isRecord(call)) call['arguments'] ??= '';
   }
   if (JSON.stringify(choice) === received) return undefined;
-  return Response.json(body, { headers: (error['responseHeaders'] ?? {}) as Record<string, string> });
+  return Response.json(body, { headers: error['responseHeaders'] ?? {} });
 }
 
 function listRecords(value: unknown): Record<string, unknown>[] {

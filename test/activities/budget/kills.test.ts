@@ -1,5 +1,5 @@
 // Workers that share an account and are killed at random, with the account in memory and a fake clock.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Budgets, type StepCharge } from '../../../src/activities/budget/budgets';
 import { type AccountState, exchange, newAccount } from '../../../src/core/budget/account';
 import { readExchange } from '../../../src/core/budget/start';

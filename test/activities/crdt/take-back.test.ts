@@ -1,6 +1,6 @@
 // Random saves are undone in random orders, also concurrently. The scheduler interleaves all calls of the store and the replicas.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type SaveDependencies, saveForAgent, saveForUser } from '../../../src/activities/crdt/save';
 import { takeBackGroup } from '../../../src/activities/crdt/take-back';
 import { type Remember, encodeRemember } from '../../../src/core/crdt/replicas/replica-messages';

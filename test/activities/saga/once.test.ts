@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AgentLog } from '../../../src/activities/agent-log';
 import { type Once, type OnceOptions, type OnceScope, makeOnce } from '../../../src/activities/saga/once';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';

@@ -1,6 +1,6 @@
 // Unit tests of the check of an export, with changed files.
 import { writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type ExportCheck, checkExport } from '../../../src/client/event-log/export-check';
 import { isCadreError } from '../../../src/core/errors/failures';
 import { exportText, recorded } from '../../support/exported-history';

@@ -1,7 +1,7 @@
 // Unit tests of the parser for saga files in YAML and JSON, and of its error messages.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { loadSagaFile, problemText, readSagaFile, sagaOrThrow } from '../../../src/client/saga/saga-file';

@@ -1,5 +1,5 @@
 // Checks rules that must hold for a circuit breaker after any events.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type BreakerEvent,
   type BreakerPhase,

@@ -10,7 +10,7 @@ import {
   circuitBreaker,
   handleAll,
 } from 'cockatiel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import Opossum from 'opossum';
 import {
   type BreakerEvent,

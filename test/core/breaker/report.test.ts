@@ -1,5 +1,5 @@
 // Unit tests of reports to a breaker, and of its answers.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type BreakerState, newBreaker } from '../../../src/core/breaker/breaker';
 import {
   BREAKER_COMMANDS,

@@ -1,5 +1,5 @@
 // Compares windows of calls with a simple list of all calls.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type CallGroup,
   EMPTY_WINDOW,

@@ -1,5 +1,5 @@
 // Checks rules that must hold for an account after any requests.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type AccountExchange,
   type AccountOperation,

@@ -1,5 +1,5 @@
 // Compares causal contexts with simple sets of dots.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type CausalContext,
   type Dot,

@@ -1,5 +1,5 @@
 // Compares the cached order and size of entries with those of a full scan.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { separateBranch } from '../../../src/core/crdt/branch';
 import { listOldest, measureEntries, setEntry } from '../../../src/core/crdt/entry-index';
 import { dotsAt } from '../../../src/core/crdt/handles';

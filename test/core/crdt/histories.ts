@@ -1,5 +1,5 @@
 /** Random histories of a few replicas: operations, and exchanges, many of them partial. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Json } from '../../../src/core/values/json';
 import type { CausalContext } from '../../../src/core/crdt/causal-context';
 import type { Knowledge } from '../../../src/core/crdt/knowledge';

@@ -1,5 +1,5 @@
 // Checks that a hybrid clock never goes back, whatever the machines' clocks do.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CLOCK_START, type HybridTime, later, tick } from '../../../src/core/crdt/hybrid-clock';
 import { CLOCK_AHEAD_MAXIMUM, ReplicaState } from '../../../src/core/crdt/replica';
 import { T } from './histories';

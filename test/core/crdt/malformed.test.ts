@@ -1,5 +1,5 @@
 // Checks that invalid data is rejected with a CadreError that names the field, and that it changes nothing.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isCadreError } from '../../../src/core/errors/failures';
 import { decodeContext, decodeKnowledge, encodeKnowledge } from '../../../src/core/crdt/knowledge-json';
 import { ReplicaState, checkOperation } from '../../../src/core/crdt/replica';

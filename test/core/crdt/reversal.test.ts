@@ -1,5 +1,5 @@
 // Properties of the undo of saves, for random operations on every kind of CRDT.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeKnowledge } from '../../../src/core/crdt/knowledge-json';
 import { ReplicaState } from '../../../src/core/crdt/replica';
 import {

@@ -1,5 +1,5 @@
 // Checks rules that must hold for every election.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type ElectionEvent,
   type ElectionState,

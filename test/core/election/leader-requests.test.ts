@@ -1,5 +1,5 @@
 // Unit tests of events of the leader's work, and of the state after votes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { jsonBytes } from '../../../src/core/values/json';
 import {
   aggregateEvents,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { taskDetails } from '../../../src/core/task/details';
 import type { TaskEvent } from '../../../src/core/event-log/event';
 import { evolve, foldTask, restoreStep } from '../../../src/core/event-log/fold';

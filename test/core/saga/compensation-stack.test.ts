@@ -1,5 +1,5 @@
 // Checks the rules of compensations with random tasks.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ResolvedPolicy } from '../../../src/core/attempt/policy';
 import {
   type Compensation,

@@ -1,6 +1,6 @@
 // Unit tests of locks: keys, ids, the initial state, who may release a lock, and the error of a rejected
 // claim.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isCadreError } from '../../../src/core/errors/failures';
 import { utf8Bytes } from '../../../src/core/values/json';
 import {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FailureType } from '../../../src/core/errors/failures';
 import { type PlanProblem, kindProblem, planProblems, stepNeeds } from '../../../src/core/task/plan';
 import type { ResolvedPolicy } from '../../../src/core/attempt/policy';

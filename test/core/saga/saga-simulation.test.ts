@@ -1,5 +1,5 @@
 // Simulates random sagas with random outcomes of attempts, cancels and terminates, and checks their rules.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type AgentStep, planProblems } from '../../../src/core/task/plan';
 import type { ResolvedPolicy } from '../../../src/core/attempt/policy';
 import type { UnwindingOptions } from '../../../src/core/saga/compensation-stack';

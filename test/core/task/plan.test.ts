@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isStepAction, nextActions } from '../../../src/core/engine/next-actions';
 import { jsonBytes } from '../../../src/core/values/json';
 import {

@@ -1,5 +1,5 @@
 // Checks the rules of votes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { canonicalJson } from '../../../src/core/values/json';
 import { planProblems } from '../../../src/core/task/plan';
 import {

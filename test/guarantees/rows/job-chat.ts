@@ -41,7 +41,8 @@ export class JobChat {
   async notices(count: number): Promise<Notice[]> {
     await pollServer(async () => (await this.readNotices()).length >= count);
     // The turn fails if the thread has reached its budget.
-    await Promise.allSettled([(await this.send()).result()]);
+    const turn = await this.send();
+    await Promise.allSettled([turn.result()]);
     await pollServer(async () => (await this.thread.openTurns()).length === 0);
     return this.readNotices();
   }

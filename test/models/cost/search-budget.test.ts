@@ -1,6 +1,6 @@
 // Search fees in the budget and the cost of a whole task.
 import { anthropic } from '@ai-sdk/anthropic';
-import { type Tool, ToolLoopAgent } from 'ai';
+import { ToolLoopAgent } from 'ai';
 import { z } from 'zod';
 import { defineTask } from '../../../src/index';
 import { modelAgent } from '../../../src/models/model-agent';
@@ -15,7 +15,7 @@ const reporter = modelAgent({
   agent: new ToolLoopAgent({
     model: 'anthropic/claude-haiku-5-5',
     maxOutputTokens: 1000,
-    tools: { web_search: anthropic.tools.webSearch_20250305({ maxUses: 3 }) as Tool },
+    tools: { web_search: anthropic.tools.webSearch_20250305({ maxUses: 3 }) },
   }),
 });
 const news = defineTask({

@@ -1,7 +1,7 @@
 // A generated agent runs on the AI SDK alone, on Cadre, and on Cadre with an interruption at each step.
 import { ApplicationFailure } from '@temporalio/common';
 import { APICallError } from 'ai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { defineTask } from '../../../src/activities/tasks/define-task';
 import { defineTeam } from '../../../src/activities/team/define-team';

@@ -1,6 +1,6 @@
 /** Generates agents from the AI SDK's settings. Each one writes all that its model, tools and hooks see into a trace. */
 // oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { loadSdk } from '../../support/sdk-versions';
 import { withoutIntended } from './intended';

@@ -1,7 +1,7 @@
 // Tools that the provider runs, such as its web search.
 import { anthropic } from '@ai-sdk/anthropic';
 import { openai } from '@ai-sdk/openai';
-import { Output, type Tool, ToolLoopAgent, tool } from 'ai';
+import { Output, ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
@@ -20,7 +20,7 @@ const reporter = (options: object = {}, settings: object = {}) =>
     description: 'Reports',
     agent: new ToolLoopAgent({
       model: 'anthropic/claude-haiku-5-5',
-      tools: { web_search: anthropic.tools.webSearch_20250305() as Tool, clock },
+      tools: { web_search: anthropic.tools.webSearch_20250305(), clock },
       ...settings,
     }),
     rights: { clock: { effect: 'read' } },

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readWorkspace } from '../../../src/models/workspace/options';
 import { justBash } from '../../../src/models/workspace/sandboxes/just-bash';
 import { decodeLosslessly, encodeLosslessly } from '../../../src/util/lossless-utf8';

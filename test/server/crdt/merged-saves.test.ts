@@ -1,6 +1,6 @@
 // Saved knowledge is the merge of the steps that were not discarded. The team has the default settings of `defineTeam`.
 import { ApplicationFailure } from '@temporalio/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { type AgentContext, defineAgent, defineTask, defineTeam } from '../../../src';
 import type { RunContext } from '../../../src/activities/run/run-context';

@@ -2,7 +2,7 @@
 // needs a real server, because the time-skipping server fails if an activity is cancelled as it completes.
 import { isDeepStrictEqual } from 'node:util';
 import { ApplicationFailure } from '@temporalio/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import type { HistoryFact } from '../../../src/core/event-log/history-facts';

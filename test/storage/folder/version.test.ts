@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ArtifactReference } from '../../../src/core/values/stored';
 import type { FileChange } from '../../../src/storage/folder/entries';
 import { mergeVersions } from '../../../src/storage/folder/merge';

@@ -1,6 +1,6 @@
 // Tests tasks whose leader fails, stops or is out of date.
 import { ApplicationFailure } from '@temporalio/common';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import { TaskFailedError } from '../../../src/client/task/task-failed-error';
 import { MAIN } from '../../../src/core/naming/names';

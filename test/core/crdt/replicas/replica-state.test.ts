@@ -1,5 +1,5 @@
 // Unit tests of an agent's state after messages.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type Gossip,
   MESSAGE_VERSION,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { listFixedFields } from '../../../../src/features/rehearsal/call/describe-context';
 import type { CallAnswer, ProposedCall } from '../../../../src/features/rehearsal/call/types';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CadreError } from '../../../../src/core/errors/failures';
 import { type ChatHandlerOptions, chatHandler } from '../../../../src/entries/http';
 import { readBody } from '../../../../src/features/thread/http/read-body';

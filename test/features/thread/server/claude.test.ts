@@ -1,6 +1,6 @@
 // Threads with Claude, whose thinking is bound to the conversation and whose own tools may pause a turn.
 import { anthropic } from '@ai-sdk/anthropic';
-import { type Tool, ToolLoopAgent } from 'ai';
+import { ToolLoopAgent } from 'ai';
 import { modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
 import { idempotencyKey } from '../../../../src/core/attempt/envelope';
@@ -35,7 +35,7 @@ const reporter = modelAgent({
   handoffs: [desk],
   agent: new ToolLoopAgent({
     model: CLAUDE,
-    tools: { web_search: anthropic.tools.webSearch_20250305() as Tool },
+    tools: { web_search: anthropic.tools.webSearch_20250305() },
   }),
 });
 

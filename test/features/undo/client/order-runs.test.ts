@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { orderRuns } from '../../../../src/features/undo/client/selection/order-runs';
 import { findReady } from '../../../../src/features/undo/core/run-order';
 import { type RunProgress, SELECTED_MAXIMUM } from '../../../../src/features/undo/core/selection-undo';

@@ -127,7 +127,7 @@ export function planFor(question: string, docs: string, { documents, shards, sta
       id: `research-${shard.index + 1}`,
       agent: research.name,
       instruction: `research ${which} of ${documents}`,
-      input: { question, docs, shard, statistics } as unknown as Json,
+      input: { question, docs, shard, statistics },
     };
   });
   return {
