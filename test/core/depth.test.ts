@@ -33,11 +33,16 @@ test.each<[string, (inner: unknown) => unknown]>([
   expect(problems(nested(110, wrap))).toEqual([expect.stringContaining('levels')]);
 });
 
-test('values that are not JSON are rejected', () => {
+test('values that are not JSON, or far too deep, are rejected', () => {
   const circle: unknown[] = [];
   circle.push(circle);
-  for (const input of [circle, 1n, nested(100_000)]) {
-    expect(problems(input)).toEqual([expect.stringContaining('JSON')]);
+  const cases = [
+    [circle, 'JSON'],
+    [1n, 'JSON'],
+    [nested(100_000), 'levels'],
+  ] as const;
+  for (const [input, problem] of cases) {
+    expect(problems(input)).toEqual([expect.stringContaining(problem)]);
     const act = (): unknown => parseTaskInput({ goal: 'g', plan: { steps: [step('a', 'echo', { input })] } });
     expect(act).toThrow(
       expect.objectContaining({ type: expect.stringMatching(/^(Input|Plan)Invalid$/) as string }),
