@@ -291,7 +291,10 @@ describe('an answer', () => {
   test('is cut off when it is too long, even if it would never end', async () => {
     answers = (_request, response) => {
       response.setHeader('content-type', 'text/plain');
-      const more = (): void => void (response.destroyed || response.write('x'.repeat(1000), more));
+      // The server sees the closed connection only if it yields to the event loop.
+      const more = (): void => {
+        if (!response.destroyed) response.write('x'.repeat(1000), () => setImmediate(more));
+      };
       more();
     };
     const { text, cut } = await fetched(`http://one.test:${port}/`, { maxBytes: 1234 });
