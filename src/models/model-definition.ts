@@ -167,6 +167,7 @@ export interface ModelAgentDefinition<
  * - `include`: Cadre does not keep the bodies of requests and responses.
  * - `callOptionsSchema` without `prepare`, which supplies the `options` of `prepareCall`.
  * - `experimental_toolApprovalSecret`: Cadre keeps approvals on the server.
+ * - A tool's `replay`: its `effect` decides whether an interrupted call runs again.
  *
  * An unknown setting also causes a warning, and is passed to the SDK. These settings fail with ConfigInvalid:
  * - Code mode in `experimental_toolCallers`. Let the model call the tools. A provider's tool may be a caller.
