@@ -167,11 +167,11 @@ export interface ModelAgentDefinition<
  * - `include`: Cadre does not keep the bodies of requests and responses.
  * - `callOptionsSchema` without `prepare`, which supplies the `options` of `prepareCall`.
  * - `experimental_toolApprovalSecret`: Cadre keeps approvals on the server.
- * - A tool's `replay`: its `effect` decides whether an interrupted call runs again.
  *
  * An unknown setting also causes a warning, and is passed to the SDK. These settings fail with ConfigInvalid:
  * - Code mode in `experimental_toolCallers`. Let the model call the tools. A provider's tool may be a caller.
  * - `approval` or `compensate` on a tool. Move it to `rights`.
+ * - `replay: 'never'` on a tool, because an interrupted call runs again. Use its idempotency key, or `once`.
  * - An approval for a tool that the provider runs. Use the provider's own option.
  * - One function as `toolApproval` next to such a tool. Use an object with one entry per tool, and leave that tool out.
  * - `toolApproval` that denies a delegate, or asks about one without `approval`. Set `approval` on the delegate.

@@ -120,7 +120,11 @@ export const TOOL_FIELDS = {
   toModelOutput: 'honoured',
   type: 'honoured',
   onInputDelta: ONLY_IN_STREAM,
-  replay: { warned: "the tool's `effect` decides whether an interrupted call runs again", if: Boolean },
+  replay: {
+    refused:
+      'Cadre runs an interrupted call again. Remove the field, and pass the idempotency key to your service, or use `once`',
+    if: (replay) => replay === 'never',
+  },
   needsApproval: { refused: RUN_BY_PROVIDER, if: (rule, tool) => rule !== false && isRunByProvider(tool) },
 } satisfies Table<AiTool>;
 

@@ -234,6 +234,12 @@ test('toModelOutput gets the recorded output if the record lacks its result', as
 test('toolSearch in `tools` is refused', () =>
   expect(runWithoutEffect(plain({ pay, find: { ...toolSearch() } }))).rejects.toThrow('toolSearch()'));
 
+test('a tool that must never be replayed is refused, and one that may be runs', async () => {
+  await expect(runWithoutEffect(plain({ pay: { ...pay, replay: 'never' } }))).rejects.toThrow('replay');
+  await run(plain({ pay: { ...pay, replay: 'safe' } }));
+  expect(execute).toHaveBeenCalledTimes(1);
+});
+
 test('toolApproval is refused in AI SDK 6, which would ignore it', () => {
   const agent = new (loadSdk(6).ToolLoopAgent)({ ...settings, toolApproval: { pay: 'denied' } });
   return expect(runWithoutEffect({ agent, rights: { pay: {} } })).rejects.toThrow('needs AI SDK 7');
