@@ -71,6 +71,16 @@ globalThis.process = new Proxy(real, {
 const load = Module._load;
 Module._load = (name, ...rest) => (/^(node:)?process$/.test(name) ? process : load(name, ...rest));
 
+// Commander is an ES module, whose imports do not pass through `Module._load`.
+const hooks = Module.registerHooks({
+  resolve: (name, context, next) =>
+    name === 'node:process'
+      ? { url: 'data:text/javascript,export default process', shortCircuit: true }
+      : next(name, context),
+});
+require('commander');
+hooks.deregister();
+
 // Replaces the module that runs a worker. The command loads it before it starts anything.
 require.cache[WORKER] = Object.assign(new Module(WORKER), {
   filename: WORKER,
