@@ -29,6 +29,7 @@ export interface CopyOwner {
 /** Number of other owners after which the search for an own copy ends. */
 const LISTED_MAXIMUM = 500;
 const UPLOAD_PREFIX = 'upload-';
+const ARTIFACT_ID = /^sha256:[0-9a-f]{64}$/;
 
 /** Returns the id of the task or batch that owns the data of the task `id`. */
 export function owningId(id: string): string {
@@ -76,16 +77,30 @@ export class Copies {
     if (!canDelete(this.store)) return this.store.get(reference);
     const name = copyRecord(reference.artifact, this.key);
     const own = await recallIntact(this.store, name, reference.artifact).catch(unlessDamaged);
-    return own ?? (await this.adopt(reference)) ?? this.store.get(reference);
+    return own ?? (await this.takeOver(reference)) ?? this.store.get(reference);
   }
 
   /**
-   * Makes a copy of an artifact that only other owners have, and returns its content. Takes it over from uploads.
-   * Artifacts without an owner are never deleted, so they need no copy.
+   * Makes a copy of an artifact that only other owners have, and takes it over from uploads. Artifacts without an owner
+   * are never deleted, so they need no copy.
    */
-  async adopt(reference: ArtifactReference): Promise<Uint8Array | undefined> {
+  async adopt(reference: ArtifactReference): Promise<void> {
+    // A client may have uploaded the content again, so it looks for uploads even if the owner has a copy.
+    if (this.role === 'made' && (await this.hasCopy(reference))) return;
+    await this.takeOver(reference);
+  }
+
+  private async hasCopy({ artifact }: ArtifactReference): Promise<boolean> {
+    if (!canDelete(this.store) || !ARTIFACT_ID.test(artifact)) return false;
+    for await (const { name } of this.store.listRecords(copyFolder(artifact, this.key)))
+      if (name === copyRecord(artifact, this.key)) return true;
+    return false;
+  }
+
+  /** Lists the owners of an artifact. Returns its content if it has made a copy. */
+  private async takeOver(reference: ArtifactReference): Promise<Uint8Array | undefined> {
     const { store } = this;
-    if (!canDelete(store) || !/^sha256:[0-9a-f]{64}$/.test(reference.artifact)) return undefined;
+    if (!canDelete(store) || !ARTIFACT_ID.test(reference.artifact)) return undefined;
     const owners: string[] = [];
     for await (const key of listCopies(store, reference.artifact))
       if (owners.push(key) >= LISTED_MAXIMUM) break;

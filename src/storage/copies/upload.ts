@@ -47,11 +47,7 @@ export class Upload implements OwningStore {
     if (this.held.size + this.received.size === 0) return;
     const copies = (this.committed = new Copies(store, 'given', owner));
     await mapConcurrently([...this.held.values()], WRITES_AT_ONCE, (content) => copies.put(content));
-    await mapConcurrently(
-      [...this.received.values()],
-      WRITES_AT_ONCE,
-      async (one) => void (await copies.adopt(one)),
-    );
+    await mapConcurrently([...this.received.values()], WRITES_AT_ONCE, (one) => copies.adopt(one));
     this.held.clear();
     this.received.clear();
   }
