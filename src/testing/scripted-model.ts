@@ -3,7 +3,7 @@
  * implement the formats of the providers.
  *
  * 1. API keys are checked but never stored. Scripts do not see them.
- * 2. A call is added to `calls` before its script runs, in order of arrival.
+ * 2. A call is added to `calls` before its script runs, in order of arrival. An imitated model only counts its calls.
  * 3. A recovery check does not reach the script, and changes no number of a call.
  */
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
@@ -115,6 +115,10 @@ export class ScriptedModel {
   private readonly cache = new PromptCache();
   /** Hashes of the API keys, by the number of the call. */
   private readonly accounts = new Map<number, string>();
+  /** False for an imitated model. It lives as long as its process, and no caller can read its calls. */
+  private keepsCalls = true;
+  /** Number of calls that are not in `calls` for that reason. */
+  private droppedCalls = 0;
 
   private constructor(
     private readonly server: Server,
@@ -164,9 +168,10 @@ export class ScriptedModel {
     options: Pick<ScriptedModelOptions, 'recovery'> = {},
   ): LanguageModelV3 {
     return imitateModel(model, async () => {
-      const { server, url } = await ScriptedModel.start(script, { ...options, strict: true });
-      server.unref().on('connection', (socket) => socket.unref());
-      return url;
+      const started = await ScriptedModel.start(script, { ...options, strict: true });
+      started.keepsCalls = false;
+      started.server.unref().on('connection', (socket) => socket.unref());
+      return started.url;
     });
   }
 
@@ -233,7 +238,8 @@ export class ScriptedModel {
       if (!isRecord(body)) return new BadRequest('Expected a JSON object');
       const parsed = parse(body);
       const turn = parsed.messages.filter(({ role }) => role === 'assistant').length + 1;
-      const request = { call: this.calls.length + 1, turn, format, ...parsed, bytes: sent.length, body };
+      const call = this.calls.length + this.droppedCalls + 1;
+      const request = { call, turn, format, ...parsed, bytes: sent.length, body };
       if (this.strict) checkItems(body, (id) => this.isOfOtherAccount(id, headers));
       else checkToolResults(request.messages);
       const thinking = this.strict ? checkStrictly(request, json, headers) : {};
@@ -264,7 +270,12 @@ export class ScriptedModel {
       at: Date.now(),
       answered: false,
     };
-    (isRecoveryCheck(request.system) ? this.recoveryChecks : this.calls).push(call);
+    const isCheck = isRecoveryCheck(request.system);
+    if (!this.keepsCalls) {
+      if (!isCheck) this.droppedCalls += 1;
+      return call;
+    }
+    (isCheck ? this.recoveryChecks : this.calls).push(call);
     this.accounts.set(request.call, accountOf(headers));
     response.once('finish', () => (call.answered = true));
     response.once('close', () => (call.endedAt = Date.now()));
