@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { modelFacts } from '../model-facts';
-import { type ImageSize, imageHeader } from './image-header';
+import { type ImageSize, base64ImageHeader, imageHeader } from './image-header';
 import { imageTokens } from './image-tokens';
 import { pdfSize } from './pdf-size';
 import type { PromptFile } from './split-files';
@@ -16,15 +16,15 @@ const FILES_IN_TOOL_RESULTS = /^(?:anthropic|amazon-bedrock|bedrock|vertex)\//;
 
 /** Returns the maximum number of input tokens that `model` (`provider/model`) counts for `file`. */
 export function fileTokens(model: string, { mediaType, data, inToolResult }: PromptFile): number {
-  const bytes = data === undefined ? undefined : bytesOf(data);
-  const asText = Math.ceil((bytes?.length ?? 0) / 3) * 4;
+  const asText = Math.ceil(Buffer.byteLength(data ?? '', 'base64') / 3) * 4;
   const least = inToolResult && !FILES_IN_TOOL_RESULTS.test(model) ? asText : 0;
   if (mediaType.startsWith('image')) {
-    const asPicture = imageTokens(model, bytes && imageHeader(bytes));
+    const header = typeof data === 'string' ? base64ImageHeader(data) : data && imageHeader(bytesOf(data));
+    const asPicture = imageTokens(model, header);
     return modelFacts(model)?.inputs?.includes('image') ? asPicture : Math.max(least, asPicture);
   }
-  if (bytes === undefined) return CONTEXT_WINDOW_TOKENS;
-  return mediaType === 'application/pdf' ? Math.max(least, pdfTokens(model, bytes)) : asText;
+  if (data === undefined) return CONTEXT_WINDOW_TOKENS;
+  return mediaType === 'application/pdf' ? Math.max(least, pdfTokens(model, bytesOf(data))) : asText;
 }
 
 function pdfTokens(model: string, bytes: Buffer): number {

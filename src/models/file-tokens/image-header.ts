@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 
 /** Size of an image in pixels. */
 export interface ImageSize {
@@ -10,6 +10,9 @@ export interface ImageHeader extends ImageSize {
   readonly mediaType: string;
 }
 
+/** Characters of base64 that hold the header of most pictures. */
+const FIRST_DECODED = 1024;
+
 /** Reads the type and size of a PNG, JPEG, GIF or WebP image. Returns undefined for other or damaged data. */
 export function imageHeader(bytes: Buffer): ImageHeader | undefined {
   try {
@@ -18,6 +21,15 @@ export function imageHeader(bytes: Buffer): ImageHeader | undefined {
   } catch {
     // The header is truncated.
     return undefined;
+  }
+}
+
+/** Like {@link imageHeader}. Each request measures all pictures again, so it decodes only as much as the header needs. */
+export function base64ImageHeader(base64: string): ImageHeader | undefined {
+  // The metadata of a JPEG comes before its size.
+  for (let length = FIRST_DECODED; ; length *= 8) {
+    const header = imageHeader(Buffer.from(base64.slice(0, length), 'base64'));
+    if (header !== undefined || length >= base64.length) return header;
   }
 }
 
@@ -51,7 +63,7 @@ const NOT_FRAMES: readonly number[] = [0xc4, 0xc8, 0xcc];
 
 /** Skips whole segments, since metadata may contain a thumbnail with its own frame header. */
 function jpegHeader(bytes: Buffer): ImageHeader | undefined {
-  for (let at = 2; bytes[at] === 0xff; ) {
+  for (let at = 2; bytes[at] === 0xff;) {
     const marker = bytes.readUInt8(at + 1);
     if (marker >= 0xc0 && marker <= 0xcf && !NOT_FRAMES.includes(marker)) {
       return {

@@ -1,6 +1,5 @@
 /** Decides how a model gets one file of a tool's result. */
-import { Buffer } from 'node:buffer';
-import { type ImageHeader, imageHeader } from '../file-tokens/image-header';
+import { type ImageHeader, base64ImageHeader } from '../file-tokens/image-header';
 import { modelFacts } from '../model-facts';
 import { baseModel } from '../providers/base-model';
 import { inputKindOf } from '../providers/text-files';
@@ -46,7 +45,7 @@ export function chooseDelivery({ name, provider }: Reader, file: ResultFile): De
   if (file.data.length > findMaximumLength(name)) return omit('tooLarge');
   if (input === 'pdf') return asGiven;
   if (isMadeBy('google', name) && /^image\/hei[cf]$/.test(file.mediaType)) return asGiven;
-  const header = imageHeader(Buffer.from(file.data, 'base64'));
+  const header = base64ImageHeader(file.data);
   if (header === undefined) return omit('damaged');
   if (isMadeBy('google', name) && header.mediaType === 'image/gif') return omit('unreadable');
   return hasTooManyPixels(name, header) ? omit('tooLarge') : { kind, mediaType: header.mediaType };

@@ -126,6 +126,8 @@ export class CallJournal {
   private readonly results = new Map<string, JournalRecord>();
   private readonly unpaid = new Set<string>();
   private known: KnownRecords = new Map();
+  /** Size of the records that this journal has added to `known`. */
+  private addedBytes = 0;
   private totals = NO_TOTALS;
   private chosenFolder: string | undefined;
   private opening: Promise<void> | undefined;
@@ -391,7 +393,11 @@ export class CallJournal {
   }
 
   private remember<Content extends Uint8Array | undefined>(name: string, content: Content): Content {
-    if (content !== undefined && this.cache !== undefined) this.known.set(name, content);
+    if (content === undefined || this.cache === undefined || this.known.has(name)) return content;
+    this.addedBytes += content.byteLength;
+    // The cache would refuse the records, so they would only double the memory of large results, such as pictures.
+    if (this.addedBytes > this.cache.maximumBytes) this.known.clear();
+    else this.known.set(name, content);
     return content;
   }
 

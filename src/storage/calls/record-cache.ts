@@ -21,7 +21,7 @@ export class RecordCache {
   >();
   private bytes = 0;
 
-  constructor(private readonly maximumBytes = MAXIMUM_BYTES) {}
+  constructor(readonly maximumBytes = MAXIMUM_BYTES) {}
 
   /** Removes the records of a journal from the cache, and returns them. */
   take(journal: string): KnownRecords | undefined {
