@@ -13,21 +13,16 @@ import type {
 } from '../../core/task/step-changes';
 import { referenceOf } from '../../storage/artifact-path';
 import type { ArtifactStore } from '../../storage/artifact-store';
+import { CachedValues } from '../../storage/cached-values';
 import { ownerOfRoot } from '../../storage/owner-folder';
-import { load, store } from '../../storage/stored-values';
+import { store } from '../../storage/stored-values';
 import { mapConcurrently } from '../../util/map-concurrently';
-import { scaleToHeap } from '../../util/scale-to-heap';
 
 export const READS_AT_ONCE = 16;
 /** The steps that a step lists, and the changes in a chunk. A cold read needs one round trip for each such block. */
 const BLOCK = 16;
 /** A longer list is an artifact, which all steps of a parallel round share. */
 export const LIST_INLINE_BYTES = 4096;
-const CACHE_MAXIMUM_BYTES = scaleToHeap(64 * 1024 * 1024);
-
-/** The artifacts that this process has read or written last, by task and hash. */
-const cache = new Map<string, { readonly value: unknown; readonly bytes: number }>();
-let cachedBytes = 0;
 
 /** A step with its changes. `artifact`: the hash of those. */
 export interface CompletedStep extends Omit<LearnedStep, 'changes'>, StepChanges {
@@ -35,11 +30,15 @@ export interface CompletedStep extends Omit<LearnedStep, 'changes'>, StepChanges
 }
 
 export class LearnedSteps {
+  private readonly values: CachedValues;
+
   /** `root`: the task that owns the artifacts. */
   constructor(
     private readonly artifacts: ArtifactStore,
     private readonly root: string,
-  ) {}
+  ) {
+    this.values = new CachedValues(artifacts, root);
+  }
 
   /** Returns the steps of another task, such as the one that has started a row. */
   ofTask(root: string): LearnedSteps {
@@ -114,7 +113,7 @@ export class LearnedSteps {
   async list(latest: readonly LearnedStep[], until: number): Promise<LearnedStep[]> {
     const steps = new Map(latest.map((step) => [step.at, step]));
     let listed = latest;
-    for (let known = startOf(latest); known > until; ) {
+    for (let known = startOf(latest); known > until;) {
       // The earliest step that saw everything before `known` reaches back furthest.
       const [next] = listed.filter(({ saw }) => saw >= known).sort((a, b) => a.saw - b.saw);
       if (next === undefined) break;
@@ -126,35 +125,17 @@ export class LearnedSteps {
     return [...steps.values()].filter(({ at }) => at >= until).sort((a, b) => a.at - b.at);
   }
 
-  async load<Value>(stored: Stored<Value>): Promise<Value> {
-    if ('value' in stored) return stored.value;
-    const value = cache.get(this.keyOf(stored))?.value ?? (await load(this.artifacts, stored));
-    this.keep(stored, value);
-    return value as Value;
+  load<Value>(stored: Stored<Value>): Promise<Value> {
+    return this.values.load(stored);
   }
 
   private async storeOnce(chunk: ChangeChunk): Promise<ArtifactReference> {
     const expected = await referenceOf(Buffer.from(JSON.stringify(chunk)));
     // The tasks of tests have the same root, but different stores.
-    const isStored = ownerOfRoot(this.root) !== undefined && cache.has(this.keyOf(expected));
+    const isStored = ownerOfRoot(this.root) !== undefined && this.values.has(expected);
     const reference = isStored ? expected : ((await store(this.artifacts, chunk, 0)) as ArtifactReference);
-    this.keep(reference, chunk);
+    this.values.keep(reference, chunk);
     return reference;
-  }
-
-  private keep(reference: ArtifactReference, value: unknown): void {
-    const key = this.keyOf(reference);
-    if (!cache.delete(key)) cachedBytes += reference.bytes;
-    cache.set(key, { value, bytes: reference.bytes });
-    for (const [oldest, { bytes }] of cache) {
-      if (cachedBytes <= CACHE_MAXIMUM_BYTES) break;
-      cache.delete(oldest);
-      cachedBytes -= bytes;
-    }
-  }
-
-  private keyOf({ artifact }: ArtifactReference): string {
-    return `${this.root} ${artifact}`;
   }
 }
 
