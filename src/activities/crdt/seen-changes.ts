@@ -3,7 +3,7 @@ import { type TaskOrder, orderByCause } from '../../core/crdt/causal-order';
 import { isRemoval } from '../../core/crdt/collection';
 import type { Operation, ReplicaState } from '../../core/crdt/replica';
 import { addressOf } from '../../core/crdt/reversal';
-import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
+import { type StepOperations, applySteps, beginMerge } from '../../core/crdt/step-operations';
 import type {
   Causes,
   HandedChanges,
@@ -14,7 +14,8 @@ import type {
   TaskView,
 } from '../../core/task/causes';
 import type { Change, EarlierExecutions } from '../../core/task/step-changes';
-import { UNSAVED } from './knowledge-draft';
+import { AdvancingView } from './advancing-view';
+import { type ExpiredView, UNSAVED } from './knowledge-draft';
 import type { CompletedStep, LearnedSteps } from './learned-steps';
 
 /** The team, or one user. */
@@ -66,7 +67,15 @@ interface Parts {
 }
 
 export class SeenChanges {
-  private constructor(private readonly parts: Parts) {}
+  private readonly views = new WeakMap<ReplicaState, AdvancingView>();
+  /** True if each round only adds steps to the view: no work is hidden, reused, saved, or replaced by rows. */
+  private readonly onlyGrows: boolean;
+
+  private constructor(private readonly parts: Parts) {
+    const { hidden = [], order, completed } = parts;
+    const exceptions = [...hidden, ...order.maps, ...Object.keys(order.spare ?? {})];
+    this.onlyGrows = exceptions.length === 0 && completed.every(({ saved }) => saved === undefined);
+  }
 
   /** `view` must be as old as the saved knowledge to which it is applied. */
   static async load(steps: LearnedSteps, view: TaskView, later?: LaterView): Promise<SeenChanges> {
@@ -122,9 +131,10 @@ export class SeenChanges {
       id: reader.id,
       operations: reader.operations,
     };
+    const completed = this.listCompleted(owner, reader?.round, reader?.id);
     // A step completes before its callers.
     const steps = [
-      ...this.listCompleted(owner, reader?.round, reader?.id),
+      ...completed,
       ...(own === undefined ? [] : [own]),
       ...this.listCallers(owner).toReversed(),
     ];
@@ -133,8 +143,24 @@ export class SeenChanges {
       owner.user,
       order,
     );
-    applySteps(current, ordered, Date.now());
+    const merge = beginMerge(ordered);
+    applySteps(current, ordered, Date.now(), merge);
+    if (own !== undefined && this.onlyGrows) {
+      const built = { replica: current, merge, round: reader?.round, completed, ordered };
+      this.views.set(current, new AdvancingView({ ...built, reader: { ...own, lastWrite } }));
+    }
     return current;
+  }
+
+  /** Like {@link applyTo}, but continues its result for an earlier round. Returns undefined if that is not possible. */
+  advance({ replica, applied }: ExpiredView, owner: Owner, reader: Reader): ReplicaState | undefined {
+    const view = this.views.get(replica);
+    const { round, operations } = reader;
+    if (view === undefined || round === undefined) return undefined;
+    const steps = this.parts.completed
+      .filter(({ at, isSeenAtStart }) => view.round.saw <= at && at < round.saw && !isSeenAtStart)
+      .map((step) => selectOperations(step, owner));
+    return view.advance(round, steps, operations, applied) ? replica : undefined;
   }
 
   /** Returns true if work that `round` sees, and that may still be discarded, may have removed the entry of `removal`. */
@@ -150,11 +176,8 @@ export class SeenChanges {
     return ofMap?.hasRemoval(removal, owner, undefined) ?? false;
   }
 
-  private listCompleted(
-    { user, deletedAt }: Owner,
-    round: Round | undefined,
-    reader?: string,
-  ): StepOperations[] {
+  private listCompleted(owner: Owner, round: Round | undefined, reader?: string): StepOperations[] {
+    const { user } = owner;
     const hidden = new Set(round && listHidden(this.parts.hidden ?? [], round));
     const isSeenInRound = (at: number): boolean => round !== undefined && at < round.saw && !hidden.has(at);
     // After a resume, the saved knowledge also has parallel steps. An older change of a caller must not hide those.
@@ -163,13 +186,7 @@ export class SeenChanges {
     const seen = this.parts.completed.filter(
       (step) => step.isSeenAtStart || isSeenInRound(step.at) || isSavedInParallel(step),
     );
-    return seen.map(({ at, saw, id, callers, changes, users, saved, sawSaved, hidden: unseen }) => {
-      const isDeleted = user !== undefined && users?.[user]?.deletedAt !== deletedAt;
-      const isSaved = saved === 'all' || (saved === 'team' && user === undefined);
-      const operations = isDeleted ? [] : selectOwn(changes, user);
-      const viewpoint = { at, saw, id, callers, hidden: unseen, ...(user === undefined && { sawSaved }) };
-      return { ...viewpoint, isSaved, operations };
-    });
+    return seen.map((step) => selectOperations(step, owner));
   }
 
   private listCallers({ user, deletedAt }: Owner): StepOperations[] {
@@ -205,6 +222,14 @@ function selectSpare({ spare = {}, callers = [] }: Causes, completed: readonly S
     above.has(caller) ? ids : ids.filter((id) => !seenLater.has(id)),
   ]);
   return Object.fromEntries(entries);
+}
+
+function selectOperations(step: SeenStep, { user, deletedAt }: Owner): StepOperations {
+  const { at, saw, id, callers, changes, users, saved, sawSaved, hidden } = step;
+  const isDeleted = user !== undefined && users?.[user]?.deletedAt !== deletedAt;
+  const isSaved = saved === 'all' || (saved === 'team' && user === undefined);
+  const operations = isDeleted ? [] : selectOwn(changes, user);
+  return { at, saw, id, callers, hidden, ...(user === undefined && { sawSaved }), isSaved, operations };
 }
 
 function selectOwn(changes: readonly Change[], user: string | undefined): Change[] {

@@ -56,6 +56,7 @@ function withoutFormerCallers<Work extends Viewpoint>(work: Work, spare: SpareSt
 /** Puts each round just before the first step that saw it. All other rounds keep the place of their step. */
 function placeRounds<Step extends StepOperations>(steps: readonly Step[]): Step[] {
   const unplaced = steps.map(divideIntoRounds);
+  const ascends = unplaced.map(isAscending);
   const indexes = new Map(steps.map(({ id }, index) => [id, index]));
   const placed: Step[] = [];
   for (const [index, step] of steps.entries()) {
@@ -63,13 +64,26 @@ function placeRounds<Step extends StepOperations>(steps: readonly Step[]): Step[
     // The outermost caller comes first. It has completed last, so it has the highest index.
     for (const caller of callers.sort((a, b) => b - a)) {
       const rounds = unplaced[caller] ?? [];
-      placed.push(...rounds.filter((round) => wasHandedTo(step, round)));
-      unplaced[caller] = rounds.filter((round) => !wasHandedTo(step, round));
+      if (ascends[caller]) {
+        const firstUnseen = rounds.findIndex((round) => !wasHandedTo(step, round));
+        placed.push(...rounds.splice(0, firstUnseen < 0 ? rounds.length : firstUnseen));
+      } else {
+        placed.push(...rounds.filter((round) => wasHandedTo(step, round)));
+        unplaced[caller] = rounds.filter((round) => !wasHandedTo(step, round));
+      }
     }
     placed.push(...(unplaced[index] ?? []));
     unplaced[index] = [];
   }
   return placed;
+}
+
+/** Returns true if a step that saw one of the rounds also saw all before it. The late change of a tool breaks that order. */
+function isAscending(rounds: readonly StepOperations[]): boolean {
+  return rounds.every(({ round = 0, saw }, index) => {
+    const before = rounds[index - 1];
+    return before === undefined || ((before.round ?? 0) <= round && before.saw <= saw);
+  });
 }
 
 function divideIntoRounds<Step extends StepOperations>(step: Step): Step[] {
