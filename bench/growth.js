@@ -1,6 +1,6 @@
 /**
  * Measures if a task becomes more expensive with the number of earlier tasks, registered agents, steps or
- * history events. Each benchmark has its own server, with data on disk, and one worker process. This process
+ * history events, and what ten times the work costs. Each benchmark has its own server, with data on disk, and one worker process. This process
  * is the client.
  */
 const { mkdtempSync, rmSync, statSync } = require('node:fs');
@@ -10,6 +10,7 @@ const { setTimeout: delay } = require('node:timers/promises');
 const { CadreClient, FileArtifactStore, connect } = require('../dist/client');
 const { readHistory } = require('../dist/client/event-log/history-reader');
 const { agentId, breakerId } = require('../dist/core/naming/names');
+const { measureTenfold } = require('./growth/tenfold');
 const { printTable, summary } = require('./measure');
 const { cpuBetween, usage } = require('./peers/accounting');
 const { Workers, startServer } = require('./peers/children');
@@ -49,6 +50,7 @@ async function run({ quick }) {
     tasks: await measureTasks(counts),
     agents: await measureAgents(counts),
     history: await measureHistory(counts),
+    tenfold: await withCadre({ worker: './growth/tenfold-worker' }, measureTenfold),
   };
 }
 
@@ -203,23 +205,19 @@ async function measureHistory({ row }) {
 
 /**
  * Starts a server and a worker with the given number of agents, warms them up, runs `work(cadre)` and stops
- * everything.
+ * everything. Another `worker` has its own agents, which `work` warms up.
  */
-async function withCadre({ agents }, work) {
+async function withCadre({ agents, worker = './growth/worker' }, work) {
   const folder = mkdtempSync(join(tmpdir(), 'cadre-growth-'));
   const server = await startServer({ folder });
   const { address } = server;
-  const workers = new Workers(
-    require.resolve('./growth/worker'),
-    { address, agents },
-    { CADRE_DATA: folder },
-  );
+  const workers = new Workers(require.resolve(worker), { address, agents }, { CADRE_DATA: folder });
   const temporal = await connect({ address, namespace: 'default', configured: true }, 20_000);
   try {
     await workers.add();
     const client = new CadreClient(temporal, { artifacts: new FileArtifactStore(join(folder, 'artifacts')) });
     const cadre = new Cadre({ client, server, workers, folder });
-    await cadre.measure(10, () => client.start('parallel', 1));
+    if (agents !== undefined) await cadre.measure(10, () => client.start('parallel', 1));
     return await work(cadre);
   } finally {
     await workers.stop();
