@@ -60,7 +60,10 @@ export function useBrowser(): OpenPage {
   afterEach(async () => {
     const isOpen = page.url() !== 'about:blank';
     // A poll between these two lines would have no token, and report an error.
-    if (isOpen) await page.evaluate('fetch = () => new Promise(() => {}); localStorage.clear()');
+    if (isOpen)
+      await page.evaluate(
+        'fetch = () => new Promise(() => {}); localStorage.clear(); sessionStorage.clear()',
+      );
     await page.goto('about:blank');
     const found = problems;
     problems = [];

@@ -124,8 +124,9 @@ export function neededFor({ used, reserved, asked }: Shortfall): number {
   return (whole(used) + whole(reserved) + whole(asked)) / MICRO;
 }
 
-/** Returns the limit to propose for a resume. */
+/** Returns the limit to propose for a resume. The time that a task still needs is unknown, so its limit doubles. */
 export function suggestLimit(short: Shortfall): number {
+  if (short.limit === 'wallTime') return 2 * short.allowed;
   return short.suggested ?? neededFor(short);
 }
 

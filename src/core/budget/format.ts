@@ -64,7 +64,7 @@ export function shortfallFix(short: Shortfall, undone = false, task = ''): strin
   const again = undone ? 'cadre fork' : 'cadre resume';
   if (limit === 'depth') return 'Start the topmost of these tasks with a higher `depth` in its budget.';
   if (limit === 'wallTime') {
-    const more = `${Math.ceil((2 * allowed) / 1000)}s`;
+    const more = `${Math.ceil(suggestLimit(short) / 1000)}s`;
     return allowed === 0
       ? 'The time limit of its parent task is over: resume the parent with `cadre resume`.'
       : `Continue with the same time limit again: \`${again} ID\`. Or set a longer one: \`${again} ID --budget wallTime=${more}\`.`;

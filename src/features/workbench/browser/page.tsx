@@ -7,7 +7,7 @@ import { tokenOfId } from '../../undo/core/selection-undo';
 import type { TeamInfo } from '../api';
 import { ReportsView } from './changes/reports-view';
 import { ChatView } from './chat/chat-view';
-import { call, keepToken } from './data/call';
+import { call, watchToken } from './data/call';
 import { watchPointer } from './data/pointer-aim';
 import { taskPath, useRoute } from './data/route';
 import { Team } from './data/team';
@@ -23,6 +23,7 @@ import { TeamView } from './views/team-view';
 import { ThreadView } from './views/thread-view';
 import { ThreadsView } from './views/threads-view';
 
+const TEAM_INTERVAL = 3000;
 const FACTS_INTERVAL = 3000;
 const WORKERS_INTERVAL = 10_000;
 const WAITING_INTERVAL = 5000;
@@ -35,7 +36,9 @@ async function readTeam(): Promise<TeamInfo> {
 
 function Page(): JSX.Element {
   const [view = 'tasks', id] = useRoute();
-  const { value: team, error } = usePolled(readTeam, 'team');
+  // The configuration changes with each save under `cadre dev`.
+  const { value: team, error } = usePolled(readTeam, 'team', TEAM_INTERVAL);
+  const isReconnecting = team !== undefined && error?.type === 'PageServerGone';
   const { value: waiting = 0 } = usePolled(() => call('waiting'), 'waiting', WAITING_INTERVAL);
   document.title = [id, waiting > 0 ? `(${waiting}) Cadre` : 'Cadre'].filter(Boolean).join(' · ');
   return (
@@ -64,8 +67,17 @@ function Page(): JSX.Element {
         </Link>
       </nav>
       {error === undefined && <WorkerWarning />}
+      {isReconnecting && (
+        <p class="notice" role="status">
+          The workbench has lost its server, so this view may be outdated. Reconnecting…
+        </p>
+      )}
       {/* The views wait for the team, because they keep texts with the names of its tools. */}
-      {error === undefined ? team && <View view={view} id={id} /> : <Failure failure={error} />}
+      {error === undefined || isReconnecting ? (
+        team && <View view={view} id={id} />
+      ) : (
+        <Failure failure={error} />
+      )}
     </Team.Provider>
   );
 }
@@ -99,7 +111,7 @@ function View({ view, id }: ViewProps): JSX.Element {
   if (view === 'inbox') return <InboxView />;
   if (view === 'team') return <TeamView />;
   if (view === 'reports' || (view === 'tasks' && tokenOfId(id ?? ''))) return <ReportsView id={id} />;
-  if (view === 'new') return <StartView key={id} chosen={id} />;
+  if (view === 'new') return <StartView chosen={id} />;
   if (view === 'threads') return id === undefined ? <ThreadsView /> : <ThreadView key={id} threadKey={id} />;
   return id === undefined ? <TasksView /> : <TaskOrBatch key={taskPath(id)} id={id} />;
 }
@@ -116,7 +128,7 @@ function TaskOrBatch({ id }: { readonly id: string }): JSX.Element {
   );
 }
 
-keepToken();
+watchToken();
 watchPointer();
 const root = document.getElementById('page');
 if (root !== null) render(<Page />, root);

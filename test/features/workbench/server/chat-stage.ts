@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
 import { listMembers } from '../../../../src/features/workbench/cli/team-members';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
-import { defineTeam, modelAgent } from '../../../../src/index';
+import { defineTeam, file, modelAgent } from '../../../../src/index';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { agent } from '../../../support/agents';
 import { Gates } from '../../../support/gates';
@@ -16,9 +16,10 @@ export const TOKEN = 'the-token-of-the-tests';
 export const gates = new Gates();
 export let bank: string[] = [];
 
-/** `call TOOL ITEM` calls a tool, and `, then call TOOL ITEM` a further one. Any other message is repeated. */
-const model = ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) => {
+/** `call TOOL ITEM` calls a tool, and `, then call TOOL ITEM` a further one. `unsupported` is refused. Any other message is repeated. */
+export const model = ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) => {
   const { role, text = '' } = messages.at(-1) ?? {};
+  if (text === 'unsupported') return { kind: 'error', status: 400, message: 'Unsupported content' };
   const asked = messages.findLastIndex((message) => message.role === 'user');
   const done = messages.slice(asked).filter((message) => message.role === 'tool').length;
   const calls = [...(messages[asked]?.text ?? '').matchAll(/call (\w+) (\w+)(?=, then call|$)/g)];
@@ -102,7 +103,22 @@ const sign = defineTask({
   input: z.object({}),
   run: async (_given, { receive }) => [await receive('signed'), await receive('signed')],
 });
-const { agents, tasks } = defineTeam({ agents: [support, broken, pricer], tasks: [price, order, sign] });
+const ship = defineTask({
+  name: 'ship',
+  description: 'Returns its input',
+  input: z.object({
+    extras: z.array(z.string()),
+    zip: z.string().nullable(),
+    floor: z.number().nullable(),
+    size: z.object({ kilos: z.number() }),
+    label: file().optional(),
+  }),
+  run: async (given) => given,
+});
+const { agents, tasks } = defineTeam({
+  agents: [support, broken, pricer],
+  tasks: [price, order, sign, ship],
+});
 
 export let cadre: ServerCadre;
 export let api: TeamApi;

@@ -130,4 +130,21 @@ describe('the page', () => {
     expect(storedText(cli.artifacts)).not.toContain('grudgingly');
     await checkAccessible(page);
   });
+
+  browserTest(
+    'keeps the edits after Escape, and leads from the last call to the one that chose a tool',
+    async () => {
+      const page = await open(`${origin}/tasks/late#token=${TOKEN}`);
+      const instructions = page.getByRole('textbox', { name: 'Instructions' });
+      await page.getByRole('button', { name: 'Try this call again' }).click();
+      await instructions.fill('Refund 25');
+      await instructions.press('Escape');
+      await page.getByRole('button', { name: 'Try this call again' }).click();
+      await page.getByRole('button', { name: 'Go to call 1' }).click();
+      await page.getByRole('heading', { name: 'Try call 1 of clerk again' }).waitFor();
+      expect(await instructions.inputValue()).toBe('Refund 25');
+      await page.getByRole('button', { name: 'Ask the model' }).click();
+      expect(await page.getByRole('region', { name: 'Try 1' }).innerText()).toContain('dollars 40 → 25');
+    },
+  );
 });

@@ -182,7 +182,7 @@ describe('in a browser', () => {
       await page.getByText(/^The step failed: .*ticket-54 was declined/).waitFor();
       expect(await page.getByRole('link', { name: 'Open in Temporal' }).count()).toBe(0);
       await page.getByRole('link', { name: batch.id }).click();
-      await row(page, /^1 completed/).waitFor();
+      await row(page, /^54 failed/).waitFor();
     },
   );
 

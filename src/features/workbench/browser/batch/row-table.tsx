@@ -1,12 +1,13 @@
 /** The rows of a batch with their results. The server filters them, and the page holds one page of rows. */
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import type { BatchStatus } from '../../../batch/client';
 import { FIELDS_MAXIMUM, type Field } from '../../../../format/field';
 import { formatCost } from '../../../../format/usage';
 import type { EvaluationSummary, RowsRequest, TableRow } from '../../api';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
@@ -39,13 +40,13 @@ export function RowTable({ id, batch, evaluation }: RowTableProps): JSX.Element 
   const { rows, completed, failed, status } = batch;
   // A failed row loses its score when a retry completes it.
   const missed = evaluation && evaluation.missed - Math.max(0, evaluation.failed - failed);
-  const [typed, setTyped] = useState('');
-  const [typedRow, setTypedRow] = useState('');
-  const [shown, setShown] = useState<Shown>('all');
+  const [typed, setTyped] = useKept(`rows search ${id}`, '');
+  const [typedRow, setTypedRow] = useKept(`rows from ${id}`, '');
+  const [shown, setShown] = useKept<Shown>(`rows filter ${id}`, 'all');
   const search = useSettled(typed);
   const first = Number(useSettled(typedRow)) || 1;
   const filter = `${shown} ${first} ${search}`;
-  const [paging, setPaging] = useState({ filter, starts: [] as readonly number[] });
+  const [paging, setPaging] = useKept(`rows page ${id}`, { filter, starts: [] as readonly number[] });
   // Another filter returns to the first page.
   if (paging.filter !== filter) setPaging({ filter, starts: [] });
   const starts = paging.filter === filter ? paging.starts : [];

@@ -7,6 +7,7 @@ import { formatCost } from '../../../rehearsal/format/cost';
 import { tokenOfId } from '../../../undo/core/selection-undo';
 import type { BulkRow, RehearsalRow, ReportPage } from '../../list-api';
 import { call } from '../data/call';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
@@ -23,7 +24,7 @@ const FIRST = 10;
 const MORE = 50;
 
 export function ReportsView({ id }: { readonly id: string | undefined }): JSX.Element {
-  const [showsSingle, setShowsSingle] = useState(false);
+  const [showsSingle, setShowsSingle] = useKept('reports of single tasks', false);
   const bulk = parseBulkId(id ?? '');
   if (id !== undefined && bulk) return <BulkReportView key={id} id={id} action={bulk.action} />;
   if (id !== undefined)

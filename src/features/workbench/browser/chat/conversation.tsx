@@ -7,6 +7,7 @@ import type { ChatAgent } from '../../chat-api';
 import { call } from '../data/call';
 import { jsonProblem } from '../data/json-problem';
 import { taskPath, threadPath } from '../data/route';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { visibleText } from '../data/visible-text';
 import { Action } from '../parts/action';
@@ -19,7 +20,15 @@ import { Composer } from './composer';
 import { describeOldEffects } from './describe-old-effects';
 import { LiveMessage } from './live-message';
 import { type Message, type OpenChat, readText, transport } from './open-chat';
-import { type Draft, EMPTY_DRAFT, type TurnSettings, sendDraft, toDraft } from './send-draft';
+import {
+  type Draft,
+  EMPTY_DRAFT,
+  type TurnSettings,
+  omitFiles,
+  restoreMessages,
+  sendDraft,
+  toDraft,
+} from './send-draft';
 
 const QUESTIONS_INTERVAL = 1500;
 const SLOW_SEND = 4000;
@@ -40,7 +49,7 @@ export function Conversation({
 }: ConversationProps): JSX.Element {
   const [jobs, setJobs] = useState<readonly ChatJob[]>([]);
   const [waiting, setWaiting] = useState<readonly Message[]>([]);
-  const [draft, setDraft] = useState(EMPTY_DRAFT);
+  const [draft, setDraft] = useKept(`chat ${chat.id}`, EMPTY_DRAFT, omitFiles);
   const [refusal, setRefusal] = useState<Error>();
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -77,6 +86,11 @@ export function Conversation({
     if (refused === undefined) return;
     setRefusal(refused);
     if (sent === draft) setDraft((now) => (now === EMPTY_DRAFT ? sent : now));
+  };
+
+  const stop = async (): Promise<void> => {
+    await transport.cancel(id);
+    setDraft((now) => restoreMessages(waiting, now));
   };
 
   return (
@@ -173,7 +187,7 @@ export function Conversation({
         undo={settings.undo}
         onChange={setDraft}
         onSend={canSend ? () => void send(draft) : undefined}
-        onStop={isOpen ? () => transport.cancel(id) : undefined}
+        onStop={isOpen ? stop : undefined}
       />
     </div>
   );

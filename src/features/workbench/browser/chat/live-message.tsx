@@ -1,6 +1,7 @@
 /** One message of a chat, which may still be streaming. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import type { FailureInfo } from '../../../../core/errors/failures';
 import { countOf } from '../../../../core/text/count-of';
 import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
 import { WAIT_REASONS } from '../../../../core/thread/wait-reason';
@@ -21,6 +22,9 @@ import { Attachment } from './attachment';
 import { type Chat, type Message, type Part, type TransientData, isCall } from './open-chat';
 import { ToolCall } from './tool-call';
 
+/** The types of the failures that a provider or a limit causes. */
+const UNRELATED_TO_CONTEXT = /^(Model|Budget)/;
+
 interface LiveMessageProps {
   readonly chat: Chat;
   readonly message: Message;
@@ -35,6 +39,11 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
   const { status, tokens = 0, cost = 0, undone = [], notice, waitsFor } = metadata;
   const stopReason = readStopReason(metadata);
   const asks = status === 'waiting' && message === chat.lastMessage && chat.status === 'ready';
+  // The messages of the handler do not have the failure of a turn.
+  const { value: failure, error } = usePolled(
+    async () => (status === 'failed' ? call('chatFailure', { id: chat.id, turn: id }) : null),
+    `${id} ${status === 'failed'}`,
+  );
   // Each chunk renders the chat, and only one message has changed.
   const content = useMemo(
     () =>
@@ -81,8 +90,8 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
         </p>
       )}
       {stopReason && <p class="faint">{STOP_REASONS[stopReason]}.</p>}
-      {status === 'failed' && <RecordedFailure id={chat.id} turn={id} />}
-      {mayLackContext(chat, message) && (
+      {failure ? <TurnFailure turn={id} failure={failure} /> : error && <Failure failure={error} />}
+      {mayLackContext(chat, message, failure) && (
         <p class="hint">
           The context of this message was empty. If the agent's code or tools read it, that is a likely cause
           of the error. Fill in the context under "Context and undo", and answer again.
@@ -105,10 +114,14 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
   );
 }
 
-/** Returns true if the turn or one of its tools has failed, and the developer's message had no context. */
-function mayLackContext({ messages }: Chat, answer: Message): boolean {
+/** Returns true if the agent's code or one of its tools has failed, and the developer's message had no context. */
+function mayLackContext(
+  { messages }: Chat,
+  answer: Message,
+  failure: FailureInfo | null | undefined,
+): boolean {
   const hasError =
-    answer.metadata?.status === 'failed' ||
+    (failure && !UNRELATED_TO_CONTEXT.test(failure.type)) ||
     answer.parts.some(
       (part) => isCall(part) && part.providerExecuted === true && part.state === 'output-error',
     );
@@ -124,11 +137,4 @@ function Content({ part, role }: { readonly part: Part } & Pick<Message, 'role'>
   if (part.type === 'file' && (part.url.startsWith('data:') || part.url.startsWith(`${CHAT_ROUTE}/`)))
     return <Attachment file={part} />;
   return <Detail name={part.type} value={'data' in part ? part.data : part} />;
-}
-
-/** The messages of the handler do not have the failure of a turn. */
-function RecordedFailure({ id, turn }: { readonly id: string; readonly turn: string }): JSX.Element | null {
-  const { value: failure, error } = usePolled(() => call('chatFailure', { id, turn }), turn);
-  if (failure) return <TurnFailure turn={turn} failure={failure} />;
-  return error === undefined ? null : <Failure failure={error} />;
 }

@@ -26,6 +26,23 @@ export function toDraft(message: Message): Draft {
   };
 }
 
+/** Files would fill the browser's storage. */
+export function omitFiles(draft: Draft): Draft {
+  return { ...draft, files: [] };
+}
+
+/** Puts the person's withdrawn messages in front of a draft. */
+export function restoreMessages(withdrawn: readonly Message[], draft: Draft): Draft {
+  const own = withdrawn.filter(({ metadata }) => metadata?.notice === undefined);
+  if (own.length === 0) return draft;
+  const drafts = [...own.map(toDraft), draft];
+  return {
+    ...draft,
+    text: drafts.flatMap(({ text }) => text || []).join('\n\n'),
+    files: drafts.flatMap(({ files }) => files),
+  };
+}
+
 /** Sends a message, and waits for its answer. If no answer starts, restores the thread's messages and returns the reason. */
 export async function sendDraft(
   chat: Chat,

@@ -39,15 +39,30 @@ export class PageError extends Error {
   }
 }
 
+/** Returns true if the server was unreachable or has refused the token. The same request may succeed later. */
+export function isDisconnected(error: unknown): boolean {
+  return error instanceof PageError && (error.type === 'PageServerGone' || error.type === 'Refused');
+}
+
 const TOKEN_KEY = 'cadre.token';
 
+/** Uses the token of the page's link, and of each link that is pasted into the tab later. */
+export function watchToken(): void {
+  keepToken();
+  // The browser does not load a link that differs only in its hash.
+  addEventListener('hashchange', () => {
+    if (keepToken()) location.reload();
+  });
+}
+
 /** Takes the token out of the address, so that it is not copied with a link or shown on a shared screen. */
-export function keepToken(): void {
+function keepToken(): boolean {
   const { hash, pathname, search } = location;
   const token = new URLSearchParams(hash.slice(1)).get('token');
-  if (token === null) return;
+  if (token === null) return false;
   localStorage.setItem(TOKEN_KEY, token);
   history.replaceState(null, '', pathname + search);
+  return true;
 }
 
 export function tokenHeader(): Record<string, string> {
@@ -95,7 +110,12 @@ async function* linesOf({ body }: Response): AsyncGenerator<string> {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {
-    const { done, value } = await reader.read();
+    const { done, value } = await reader.read().catch(() => {
+      throw new PageError({
+        type: 'PageServerGone',
+        message: 'The connection to the server was interrupted.',
+      });
+    });
     if (done) return;
     const lines = `${rest}${value}`.split('\n');
     rest = lines.pop() ?? '';
@@ -118,7 +138,7 @@ async function post(name: string, request: unknown = {}, signal?: AbortSignal): 
   } catch (error) {
     signal?.throwIfAborted();
     const message = 'The server of the workbench does not answer';
-    const fix = 'Start it again with `npx --no-install cadre ui`, and open the link that it prints.';
+    const fix = 'Start `cadre dev` or `npx --no-install cadre ui` again, and open the link that it prints.';
     throw new PageError({ type: 'PageServerGone', message: `${message}: ${String(error)}`, fix });
   }
   if (response.ok) return response;

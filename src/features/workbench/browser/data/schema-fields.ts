@@ -2,6 +2,7 @@
 import { type FileField, fileFieldOf } from '../../../../core/values/file-field';
 import { assertNever, isRecord, parseJson } from '../../../../core/values/json';
 import { isFolderSchema } from '../../../../core/values/stored-folder';
+import { jsonProblem } from './json-problem';
 
 export interface SchemaField {
   readonly name: string;
@@ -10,6 +11,10 @@ export interface SchemaField {
   /** `json`: any other value, which the person writes as JSON. */
   readonly kind: 'text' | 'date' | 'number' | 'yesNo' | 'choice' | 'lines' | 'json';
   readonly choices: readonly string[];
+  /** True if the value may be null. */
+  readonly isNullable: boolean;
+  /** True if the schema may accept a text that is not JSON. */
+  readonly acceptsText: boolean;
   /** Present if the field takes files. Its text is then the JSON of the stored files. */
   readonly file?: FileField | undefined;
   /** True if the field takes a folder, or a list or object that needs one. The page cannot upload one. */
@@ -25,7 +30,8 @@ export function schemaFields(schema: unknown): SchemaField[] | undefined {
   return Object.entries(schema['properties']).map(([name, property]) => {
     const rules = isRecord(property) ? property : {};
     const { description, default: initial } = rules;
-    const kind = kindOf(rules);
+    const nonNull = unwrapNullable(rules);
+    const kind = kindOf(nonNull ?? rules);
     return {
       name,
       description: typeof description === 'string' ? description : undefined,
@@ -34,8 +40,10 @@ export function schemaFields(schema: unknown): SchemaField[] | undefined {
       kind,
       file: fileFieldOf(rules),
       needsFolder: needsFolder(rules),
-      choices: kind === 'choice' ? (rules['enum'] as unknown[]).map(String) : [],
-      initial: initial === undefined ? '' : initialText(kind, initial),
+      choices: kind === 'choice' ? ((nonNull ?? rules)['enum'] as unknown[]).map(String) : [],
+      isNullable: nonNull !== undefined,
+      acceptsText: acceptsText(rules),
+      initial: initial === undefined || initial === null ? '' : initialText(kind, initial),
     };
   });
 }
@@ -57,6 +65,23 @@ function needsFolder(schema: unknown): boolean {
   );
 }
 
+/** Returns the schema of the other values if `schema` allows null and one other type. */
+function unwrapNullable(schema: Record<string, unknown>): Record<string, unknown> | undefined {
+  const { anyOf, type } = schema;
+  const types: unknown[] = Array.isArray(type) ? type.map((one: unknown) => ({ ...schema, type: one })) : [];
+  const options = (Array.isArray(anyOf) ? anyOf : types).filter(isRecord);
+  const others = options.filter((one) => one['type'] !== 'null');
+  return options.length === 2 && others.length === 1 ? others[0] : undefined;
+}
+
+/** Returns false only if the schema certainly refuses every string. */
+export function acceptsText(schema: unknown): boolean {
+  if (!isRecord(schema)) return true;
+  const options = schema['anyOf'] ?? schema['oneOf'];
+  if (Array.isArray(options)) return options.some(acceptsText);
+  return [schema['type'] ?? 'string'].flat().includes('string');
+}
+
 function kindOf({ type, format, enum: choices, items }: Record<string, unknown>): SchemaField['kind'] {
   if (Array.isArray(choices) && choices.every((one) => typeof one === 'string')) return 'choice';
   if (type === 'string') return format === 'date' ? 'date' : 'text';
@@ -70,7 +95,7 @@ function initialText(kind: SchemaField['kind'], value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Returns the input. Leaves out empty fields, except a text or a list whose default the person has removed. */
+/** Returns the input. An empty field is left out, unless it is required or the person has removed its default. */
 export function inputOf(
   fields: readonly SchemaField[],
   texts: Readonly<Record<string, string>>,
@@ -78,10 +103,24 @@ export function inputOf(
   return Object.fromEntries(
     fields.flatMap((field) => {
       const text = texts[field.name] ?? field.initial;
-      const mayBeEmpty = field.initial !== '' && (field.kind === 'text' || field.kind === 'lines');
-      return text === '' && !mayBeEmpty ? [] : [[field.name, valueOf(field, text)]];
+      const value = text === '' ? readEmptyValue(field) : valueOf(field, text);
+      return value === undefined ? [] : [[field.name, value]];
     }),
   );
+}
+
+/** Returns the value of a field without a text, or undefined if the input then lacks the field. */
+export function readEmptyValue({ kind, required, initial, isNullable }: SchemaField): unknown {
+  if (!required && initial === '') return undefined;
+  if (isNullable) return null;
+  if (kind === 'lines') return [];
+  return kind === 'text' && !required ? '' : undefined;
+}
+
+/** Returns the syntax error of a text that must be JSON. */
+export function findSyntaxProblem(text: string, mayBeText: boolean): string | undefined {
+  const problem = text === '' || mayBeText ? undefined : jsonProblem(text);
+  return problem && `This is not valid JSON: ${problem}`;
 }
 
 function valueOf({ kind }: SchemaField, text: string): unknown {

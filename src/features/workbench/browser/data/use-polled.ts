@@ -1,5 +1,7 @@
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
-import type { PageError } from './call';
+import { type PageError, isDisconnected } from './call';
+
+const RECONNECT_INTERVAL = 2000;
 
 export interface Polled<Value> {
   /** The last value. Undefined until there is one. */
@@ -13,6 +15,7 @@ export interface Polled<Value> {
 /**
  * Reads a value at once and then every `interval` ms, but only while the page is visible. It starts again when `key` changes.
  * Without an `interval`, reads it once. A function chooses the interval after each request, and must be a constant.
+ * A request that has not reached the server's API is repeated in any case.
  */
 export function usePolled<Value>(
   read: (signal: AbortSignal) => Promise<Value>,
@@ -31,14 +34,16 @@ export function usePolled<Value>(
       clearTimeout(timer);
       if (document.hidden) return;
       let value: Value | undefined;
+      let retry: number | undefined;
       try {
         const result = await latest.current(signal);
         value = result;
         if (!signal.aborted) setState({ key, value: result });
       } catch (error) {
+        if (isDisconnected(error)) retry = RECONNECT_INTERVAL;
         if (!signal.aborted) setState((before) => ({ ...before, key, error: error as PageError }));
       }
-      const wait = typeof interval === 'function' ? interval(value) : interval;
+      const wait = retry ?? (typeof interval === 'function' ? interval(value) : interval);
       if (!signal.aborted && wait !== undefined) timer = setTimeout(() => void look(), wait);
     };
     const onVisible = (): void => void (document.hidden ? undefined : look());

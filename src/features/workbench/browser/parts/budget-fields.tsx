@@ -1,10 +1,13 @@
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import type { Budget } from '../../../../core/budget/budget';
 
+/** The texts of the fields, in the units of their labels. */
+export type TypedBudget = Readonly<Partial<Record<keyof Budget, string>>>;
+
 interface BudgetFieldsProps {
-  readonly budget: Budget | undefined;
-  /** Gets undefined if no limit is set. */
-  readonly onChange: (budget: Budget | undefined) => void;
+  readonly budget: TypedBudget;
+  readonly onChange: (budget: TypedBudget) => void;
 }
 
 /** Field, label, and the factor from the label's unit to the field's unit. */
@@ -17,16 +20,22 @@ const LIMITS = [
   ['wallTime', 'Seconds', 1000],
 ] as const satisfies readonly (readonly [keyof Budget, string, number])[];
 
+/** Returns undefined if no limit is set. */
+export function parseBudget(typed: TypedBudget): Budget | undefined {
+  const limits = LIMITS.flatMap(([field, , factor]) =>
+    typed[field] ? [[field, Number(typed[field]) * factor] as const] : [],
+  );
+  return limits.length === 0 ? undefined : Object.fromEntries(limits);
+}
+
 /** Optional limits of a new task. */
 export function BudgetFields({ budget, onChange }: BudgetFieldsProps): JSX.Element {
-  const set = (field: keyof Budget, value: number): void => {
-    const limits = Object.entries({ ...budget, [field]: value }).filter(([, one]) => !Number.isNaN(one));
-    onChange(limits.length === 0 ? undefined : Object.fromEntries(limits));
-  };
+  // Limits from a draft must be visible.
+  const [startsOpen] = useState(parseBudget(budget) !== undefined);
   return (
-    <details>
+    <details open={startsOpen}>
       <summary>Budget</summary>
-      {LIMITS.map(([field, label, factor]) => (
+      {LIMITS.map(([field, label]) => (
         <label key={field}>
           {label}
           <input
@@ -34,7 +43,8 @@ export function BudgetFields({ budget, onChange }: BudgetFieldsProps): JSX.Eleme
             min={0}
             step="any"
             placeholder="no limit"
-            onInput={({ currentTarget }) => set(field, currentTarget.valueAsNumber * factor)}
+            value={budget[field] ?? ''}
+            onInput={({ currentTarget }) => onChange({ ...budget, [field]: currentTarget.value })}
           />
         </label>
       ))}

@@ -1,11 +1,14 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { type FileField, checkFileSize } from '../../../../core/values/file-field';
-import type { StoredFile } from '../../../../core/values/stored-file';
+import { parseJson } from '../../../../core/values/json';
+import { type StoredFile, filesIn } from '../../../../core/values/stored-file';
 import { call } from '../data/call';
 
 interface FileInputProps {
   readonly field: FileField;
+  /** The stored files as JSON. A draft has them before the person chooses any. */
+  readonly json: string;
   /** Gets the stored files as JSON, or an empty text if there are none. */
   readonly onChange: (json: string) => void;
   /** Gets true while the choice is not stored, so that no task starts without it. */
@@ -13,9 +16,15 @@ interface FileInputProps {
 }
 
 /** Stores files as soon as a person chooses them. */
-export function FileInput({ field: { isList, accept }, onChange, onPending }: FileInputProps): JSX.Element {
+export function FileInput({
+  field: { isList, accept },
+  json,
+  onChange,
+  onPending,
+}: FileInputProps): JSX.Element {
   const [problem, setProblem] = useState<string>();
   const latest = useRef<File[]>([]);
+  const restored = latest.current.length === 0 ? filesIn(parseJson(json, null)) : [];
   const choose = async (files: File[]): Promise<void> => {
     latest.current = files;
     setProblem(undefined);
@@ -38,6 +47,14 @@ export function FileInput({ field: { isList, accept }, onChange, onPending }: Fi
         accept={accept.join()}
         onChange={({ currentTarget }) => void choose([...(currentTarget.files ?? [])])}
       />
+      {restored.length > 0 && (
+        <span class="hint">
+          Chosen earlier: {restored.map(({ name }) => name).join(', ')}{' '}
+          <button type="button" class="quiet" onClick={() => onChange('')}>
+            Remove
+          </button>
+        </span>
+      )}
     </>
   );
 }

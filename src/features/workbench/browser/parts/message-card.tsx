@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { change } from '../data/call';
 import { jsonProblem } from '../data/json-problem';
 import { localTime } from '../data/local-time';
 import type { TaskModel } from '../data/task-model';
+import { useKept } from '../data/use-kept';
 import { Action } from './action';
 
 interface MessageCardProps {
@@ -14,7 +14,7 @@ interface MessageCardProps {
 
 /** A form that sends the message for which a task waits. */
 export function MessageCard({ model, name, until }: MessageCardProps): JSX.Element {
-  const [text, setText] = useState('');
+  const [text, setText] = useKept(`message ${model.id} ${name}`, '');
   const json = text.trim() || 'null';
   const problem = jsonProblem(json);
   const last = model.events.findLast(
@@ -23,6 +23,10 @@ export function MessageCard({ model, name, until }: MessageCardProps): JSX.Eleme
       event.name === name,
   );
   const isUnread = last?.type === 'messageArrived';
+  const send = async (key: string): Promise<void> => {
+    await change('send', key, { id: model.id, name, data: JSON.parse(json) as unknown });
+    setText('');
+  };
   return (
     <article class="question" aria-label={`Message ${name}`}>
       <h2>The task waits for the message "{name}"</h2>
@@ -43,11 +47,7 @@ export function MessageCard({ model, name, until }: MessageCardProps): JSX.Eleme
         />
       </label>
       <div class="actions">
-        <Action
-          kind="primary"
-          disabled={problem !== undefined || isUnread}
-          run={(key) => change('send', key, { id: model.id, name, data: JSON.parse(json) as unknown })}
-        >
+        <Action kind="primary" disabled={problem !== undefined || isUnread} run={send}>
           Send the message
         </Action>
         {isUnread && <span class="faint">A message has arrived. The task has not read it yet.</span>}

@@ -1,6 +1,5 @@
 /** A question or decision for a person, with everything that the answer depends on. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { hashChanges } from '../../../../core/delegation/acceptance';
 import { isTaskFull } from '../../../../core/delegation/full-task';
 import { TIMED_UNDO_ADVICE, mayBeOutage } from '../../../../core/saga/failed-undos';
@@ -16,6 +15,7 @@ import { displayAgent, displayMessage, displayStep } from '../../../../core/nami
 import { type FailureInfo, fixFor } from '../../../../core/errors/failures';
 import { call, change } from '../data/call';
 import { localTime } from '../data/local-time';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { usePersonName } from '../data/use-person-name';
 import { Action } from './action';
@@ -53,11 +53,13 @@ function Answer({ task: id, question, onAnswer }: AnswerProps): JSX.Element {
   const { step, hash } = question;
   const { value: asked, error } = usePolled(() => call('question', { id, step }), `${id} ${step} ${hash}`);
   const [name, setName] = usePersonName();
-  const [note, setNote] = useState('');
-  const [text, setText] = useState('');
+  const [note, setNote] = useKept(`note ${id} ${step} ${hash}`, '');
+  const [text, setText] = useKept(`answer ${id} ${step} ${hash}`, '');
   const options = question.kind === 'approval' ? ANSWERS : question.options;
   const send = async (key: string, answer: string): Promise<void> => {
     await change('answer', key, { id, step, answer, hash, note, by: name });
+    setNote('');
+    setText('');
     onAnswer?.();
   };
   return (
@@ -158,7 +160,7 @@ function describeDecision(how: Resolution, failure: FailureInfo): readonly [stri
 
 function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element {
   const { step, failure, undoing, answers } = question;
-  const [note, setNote] = useState('');
+  const [note, setNote] = useKept(`note ${id} ${step}`, '');
   const hash = answers.includes('accept') ? hashChanges(failure) : '';
   const { value: changed, error } = usePolled(
     async () => (hash === '' ? [] : call('changedCalls', { id })),
@@ -168,6 +170,7 @@ function Decision({ task: id, question, onAnswer }: DecisionProps): JSX.Element 
     await (how === 'accept'
       ? change('accept', key, { id, step, hash, note })
       : change('resolve', key, { id, step, how, note }));
+    setNote('');
     onAnswer?.();
   };
   const fix = fixFor(failure.type, { task: id, step });

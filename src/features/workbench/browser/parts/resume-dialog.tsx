@@ -14,12 +14,14 @@ interface ResumeDialogProps {
   readonly onClose: () => void;
 }
 
+/** Field, unit, and the factor from that unit to the field's unit. */
 const LIMITS = [
-  ['money', 'US dollars'],
-  ['tokens', 'tokens'],
-  ['calls', 'calls'],
-  ['steps', 'steps'],
-] as const satisfies readonly (readonly [keyof Budget, string])[];
+  ['money', 'US dollars', 1],
+  ['tokens', 'tokens', 1],
+  ['calls', 'calls', 1],
+  ['steps', 'steps', 1],
+  ['wallTime', 'seconds', 1000],
+] as const satisfies readonly (readonly [keyof Budget, string, number])[];
 
 /** Continues a task that has reached its budget, with higher limits. */
 export function ResumeDialog({ id, state, onClose }: ResumeDialogProps): JSX.Element {
@@ -36,24 +38,29 @@ export function ResumeDialog({ id, state, onClose }: ResumeDialogProps): JSX.Ele
   return (
     <Dialog title="Resume with a larger budget" onClose={onClose}>
       <p>Completed steps do not run again, and their effects stay.</p>
-      <p>The limits count everything that the task has used since its start.</p>
-      {isOwn && (
+      <p>
+        The limits count everything that the task has used since its start.
+        {budget.wallTime !== undefined && ' Only the seconds count from the resume.'}
+      </p>
+      {isOwn && short.limit !== 'wallTime' && (
         <p>
           {short.suggested === undefined
             ? 'The suggested limit is the minimum with which the task continues.'
             : 'The suggested limit is an estimate for all rows of the map.'}
         </p>
       )}
-      {LIMITS.filter(([field]) => budget[field] !== undefined).map(([field, unit]) => (
+      {LIMITS.filter(([field]) => budget[field] !== undefined).map(([field, unit, factor]) => (
         <label key={field}>
           {unit}
           <input
             type="number"
-            min={budget[field]}
-            step={field === 'money' ? 'any' : 1}
+            min={field === 'wallTime' ? 1 : budget[field]}
+            step={field === 'money' || field === 'wallTime' ? 'any' : 1}
             required
-            defaultValue={String(suggested[field] ?? budget[field])}
-            onInput={({ currentTarget }) => setRaised({ ...raised, [field]: Number(currentTarget.value) })}
+            defaultValue={String(Number(suggested[field] ?? budget[field]) / factor)}
+            onInput={({ currentTarget }) =>
+              setRaised({ ...raised, [field]: Number(currentTarget.value) * factor })
+            }
           />
         </label>
       ))}

@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SaidMessage } from '../../../../client/task/say';
 import { change } from '../data/call';
+import { useKept } from '../data/use-kept';
 import { Action } from './action';
 
 const STATUS_WORDS: Record<SaidMessage['status'], string> = {
@@ -11,7 +12,7 @@ const STATUS_WORDS: Record<SaidMessage['status'], string> = {
 
 /** A form that sends a text to the model agent of a step. */
 export function SayForm({ id, step }: { readonly id: string; readonly step: string }): JSX.Element {
-  const [text, setText] = useState('');
+  const [text, setText] = useKept(`say ${id} ${step}`, '');
   const [status, setStatus] = useState<SaidMessage['status']>();
   const send = async (key: string): Promise<void> => {
     setStatus(undefined);

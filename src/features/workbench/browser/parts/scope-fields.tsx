@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { CONTEXT_EXAMPLE } from '../chat/parse-context';
 
 export interface TypedScope {
@@ -17,8 +18,10 @@ interface ScopeFieldsProps {
 /** The context and the tenant of a new task. */
 export function ScopeFields({ scope, userField, problem, onChange }: ScopeFieldsProps): JSX.Element {
   const example = userField?.split('.').reduceRight((inner, key) => `{ "${key}": ${inner} }`, '"ada"');
+  // A context or a tenant from a draft must be visible.
+  const [startsOpen] = useState(userField !== undefined || scope.context !== '' || scope.tenant !== '');
   return (
-    <details open={userField !== undefined}>
+    <details open={startsOpen}>
       <summary>Context and tenant</summary>
       <label>
         Context

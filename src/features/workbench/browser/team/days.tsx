@@ -6,6 +6,7 @@ import { duration } from '../../../../format/units';
 import { dollars, formatCost } from '../../../../format/usage';
 import type { TeamDay, TeamDays } from '../../list-api';
 import { call } from '../data/call';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Gaps, shortenWhileLoading } from './cost-gaps';
@@ -54,7 +55,7 @@ const MEASURES = OF_WHOLE_DAYS.map(
 
 export function Days(): JSX.Element {
   const { value, error } = usePolled<TeamDays>(() => call('days'), 'days', INTERVAL);
-  const [period, setPeriod] = useState(14);
+  const [period, setPeriod] = useKept('days', 14);
   const [pointedAt, setPointedAt] = useState<string>();
   const days = value?.days.slice(-period) ?? [];
   const chosen = days.find(({ day }) => day === pointedAt) ?? days.at(-1);

@@ -60,18 +60,17 @@ function Terms({ past }: { readonly past: readonly PastTerm[] }): JSX.Element {
   return (
     <details>
       <summary>Past terms</summary>
-      <table>
-        <tbody>
-          {past.slice(0, TERMS_SHOWN).map((term) => (
-            <tr key={term.term}>
-              <th>Term {term.term}</th>
-              <td>{term.leader ?? 'no leader'}</td>
-              <td>{term.from === undefined ? '' : duration(term.to - term.from)}</td>
-              <td>{formatTermEnd(term)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <ul class="members">
+        {past.slice(0, TERMS_SHOWN).map((term) => (
+          <li key={term.term}>
+            <strong>Term {term.term}</strong>: {formatTermEnd(term)}
+            <p class="faint">
+              {term.leader ?? 'no leader'}
+              {term.from !== undefined && `, for ${duration(term.to - term.from)}`}
+            </p>
+          </li>
+        ))}
+      </ul>
     </details>
   );
 }

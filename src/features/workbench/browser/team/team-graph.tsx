@@ -15,7 +15,7 @@ import { Graph, type NodeLook, focusNode } from '../parts/graph';
 import { BREAKER_TONES } from './breakers';
 import { MemberPanel } from './member-panel';
 
-const RETRY_INTERVAL = 3000;
+const MEMBERS_INTERVAL = 3000;
 const CALLS_INTERVAL = 5000;
 const LEADER_SYMBOL = '★';
 const KINDS = {
@@ -25,24 +25,19 @@ const KINDS = {
   client: 'sagas and plans',
 } as const;
 
-/** The members do not change while the server runs, so only a failed request is repeated. */
-function chooseInterval(members: unknown): number | undefined {
-  return members === undefined ? RETRY_INTERVAL : undefined;
-}
-
 export function TeamGraph({ breakers }: { readonly breakers: readonly BreakerStatus[] }): JSX.Element {
-  const { value: configured, error } = usePolled(() => call('members'), 'members', chooseInterval);
+  const { value: configured, error } = usePolled(() => call('members'), 'members', MEMBERS_INTERVAL);
   const recent = usePolled(() => call('recentCalls'), 'recentCalls', CALLS_INTERVAL);
   const tasks = useContext(Team)?.forms;
   const members = useMemo(
     () => configured && addRecentCalls(configured, recent.value ?? [], tasks ?? []),
-    [configured, JSON.stringify(recent.value), tasks],
+    [JSON.stringify([configured, recent.value, tasks])],
   );
   const layout = useMemo(() => layoutTeam(members ?? []), [members]);
   const [{ agent }, setQuery] = useQueryFields();
   const frame = useRef<HTMLDivElement>(null);
-  if (error !== undefined) return <Failure failure={error} />;
-  if (members === undefined) return <p class="faint">Reading the team…</p>;
+  if (members === undefined)
+    return error === undefined ? <p class="faint">Reading the team…</p> : <Failure failure={error} />;
   const selected = members.find(({ id }) => id === agent) ?? members[0];
   if (selected === undefined) return <p class="faint">The configuration has no agents.</p>;
 
@@ -58,6 +53,7 @@ export function TeamGraph({ breakers }: { readonly breakers: readonly BreakerSta
   return (
     <div class="team-graph" ref={frame}>
       <div>
+        {error !== undefined && <Failure failure={error} />}
         <Graph label="Agents" layout={layout} looks={looks} selected={selected.id} onSelect={select} />
         <p class="legend faint">
           {layout.hidesLinks && (

@@ -1,9 +1,10 @@
 /** Everything that has waited a person, over all tasks. The longest wait comes first. */
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { duration } from '../../../../format/units';
 import { call, change } from '../data/call';
 import { taskPath } from '../data/route';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { Action } from '../parts/action';
 import { Failure } from '../parts/failure';
@@ -15,7 +16,7 @@ const PAGE = 50;
 const INTERVAL = 3000;
 
 export function InboxView(): JSX.Element {
-  const [limit, setLimit] = useState(PAGE);
+  const [limit, setLimit] = useKept('inbox limit', PAGE);
   const { value: latest, error, reload } = usePolled(() => call('inbox', { limit }), `${limit}`, INTERVAL);
   // The cards keep typed answers while further ones are read.
   const kept = useRef(latest);

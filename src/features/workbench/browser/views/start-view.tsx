@@ -1,40 +1,50 @@
 /** Starts a task: a goal for the team, or a task or an agent with a form for its input. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import type { TeamInfo } from '../../api';
 import type { AgentForm } from '../../start-api';
 import { parseContext } from '../chat/parse-context';
-import { type PageError, call, change } from '../data/call';
-import { agentFormId, go, taskPath } from '../data/route';
-import { type SchemaField, inputOf, jsonOrText, makeSingleField, schemaFields } from '../data/schema-fields';
-import { usePolled } from '../data/use-polled';
+import { type PageError, change } from '../data/call';
+import { agentFormId, go, redirect, taskPath } from '../data/route';
+import {
+  type SchemaField,
+  acceptsText,
+  findSyntaxProblem,
+  inputOf,
+  jsonOrText,
+  makeSingleField,
+  readEmptyValue,
+  schemaFields,
+} from '../data/schema-fields';
+import { Team } from '../data/team';
+import { useKept } from '../data/use-kept';
 import { Action } from '../parts/action';
-import { Failure } from '../parts/failure';
 import { FileInput } from '../parts/file-input';
 import { ScopeFields, type TypedScope } from '../parts/scope-fields';
-import { BudgetFields } from '../parts/budget-fields';
-import type { Budget } from '../../../../core/budget/budget';
+import { BudgetFields, type TypedBudget, parseBudget } from '../parts/budget-fields';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
 
-export function StartView(props: { readonly chosen: string | undefined }): JSX.Element {
-  const { value: team, error } = usePolled(() => call('team'), 'team');
+/** The id of the goal's form in the address. No task has this name. */
+const GOAL_ID = 'team:goal';
+
+export function StartView({ chosen }: { readonly chosen: string | undefined }): JSX.Element {
+  const team = useContext(Team);
   return (
     <main class="start" data-form>
       <header class="head">
         <h1>New task</h1>
       </header>
-      {error !== undefined && <Failure failure={error} />}
-      {team !== undefined && <Choice team={team} initial={props.chosen} />}
+      {team !== undefined && <Choice team={team} wanted={chosen} />}
     </main>
   );
 }
 
 function Choice({
   team,
-  initial,
+  wanted,
 }: {
   readonly team: TeamInfo;
-  readonly initial: string | undefined;
+  readonly wanted: string | undefined;
 }): JSX.Element {
   const tasks = team.forms.map((form) => ({ id: form.name, kind: 'task' as const, form }));
   const agents = team.agentForms.map((form) => ({
@@ -44,7 +54,7 @@ function Choice({
   }));
   const all = [...tasks, ...agents];
   // Most teams have their own tasks, and only some can plan for a goal.
-  const [id, setId] = useState(initial ?? (team.plans ? tasks : all)[0]?.id ?? '');
+  const id = wanted ?? (team.plans ? tasks : all)[0]?.id ?? GOAL_ID;
   const chosen = all.find((one) => one.id === id);
   const renderOption = (one: (typeof all)[number]): JSX.Element => (
     <option key={one.id} value={one.id}>
@@ -56,15 +66,15 @@ function Choice({
       {all.length > 0 && (
         <label>
           Task or agent
-          <select value={id} onChange={({ currentTarget }) => setId(currentTarget.value)}>
-            {team.plans && <option value="">a question or goal for the team</option>}
+          <select value={id} onChange={({ currentTarget }) => redirect(`/new/${currentTarget.value}`)}>
+            {team.plans && <option value={GOAL_ID}>a question or goal for the team</option>}
             {tasks.map(renderOption)}
             {agents.length > 0 && <optgroup label="Run an agent alone">{agents.map(renderOption)}</optgroup>}
           </select>
         </label>
       )}
-      {id === '' && (team.plans ? <GoalForm /> : <NoTasks />)}
-      {id !== '' && chosen === undefined && (
+      {id === GOAL_ID && (team.plans ? <GoalForm /> : <NoTasks />)}
+      {id !== GOAL_ID && chosen === undefined && (
         <p class="empty">This address names none of your tasks or agents.</p>
       )}
       {chosen !== undefined && <InputForm key={id} kind={chosen.kind} form={chosen.form} />}
@@ -80,30 +90,39 @@ function NoTasks(): JSX.Element {
   );
 }
 
+const EMPTY_GOAL = { goal: '', docs: '', budget: {} as TypedBudget };
+
 function GoalForm(): JSX.Element {
-  const [goal, setGoal] = useState('');
-  const [docs, setDocs] = useState('');
-  const [budget, setBudget] = useState<Budget>();
+  const [draft, setDraft] = useKept('new goal', EMPTY_GOAL);
+  const { goal, docs, budget } = draft;
   const start = async (key: string): Promise<void> => {
     const { id } = await change('start', key, {
       goal,
       ...(docs === '' ? {} : { docs }),
-      ...omitUndefined({ budget }),
+      ...omitUndefined({ budget: parseBudget(budget) }),
     });
+    setDraft(EMPTY_GOAL);
     go(taskPath(id));
   };
   return (
     <>
       <label>
         Goal
-        <textarea rows={4} value={goal} onInput={({ currentTarget }) => setGoal(currentTarget.value)} />
+        <textarea
+          rows={4}
+          value={goal}
+          onInput={({ currentTarget }) => setDraft({ ...draft, goal: currentTarget.value })}
+        />
       </label>
       <label>
         Folder of documents <span class="faint">optional</span>
         <span class="hint">A path on the machine of the workers</span>
-        <input value={docs} onInput={({ currentTarget }) => setDocs(currentTarget.value)} />
+        <input
+          value={docs}
+          onInput={({ currentTarget }) => setDraft({ ...draft, docs: currentTarget.value })}
+        />
       </label>
-      <BudgetFields budget={budget} onChange={setBudget} />
+      <BudgetFields budget={budget} onChange={(next) => setDraft({ ...draft, budget: next })} />
       <div class="actions">
         <Action kind="primary" disabled={goal.trim() === ''} run={start}>
           Start
@@ -119,40 +138,67 @@ interface InputFormProps {
   readonly form: AgentForm;
 }
 
+interface InputDraft {
+  /** The texts of the schema's fields. */
+  readonly texts: Readonly<Record<string, string>>;
+  /** The whole input, if the schema has no fields. */
+  readonly json: string;
+  readonly scope: TypedScope;
+  readonly budget: TypedBudget;
+}
+
+const EMPTY_INPUT: InputDraft = { texts: {}, json: '', scope: { context: '', tenant: '' }, budget: {} };
+
 function InputForm({ kind, form }: InputFormProps): JSX.Element {
   const single = makeSingleField(form.input);
   const fields = single === undefined ? schemaFields(form.input) : [single];
-  const [scope, setScope] = useState<TypedScope>({ context: '', tenant: '' });
+  const [draft, setDraft] = useKept(`new ${kind} ${form.name}`, EMPTY_INPUT);
+  const { texts, json, scope, budget } = draft;
   const { context, problem: contextProblem } = parseContext(scope.context);
-  const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
-  const [json, setJson] = useState('');
   const [pending, setPending] = useState<Readonly<Record<string, boolean>>>({});
   const [problems, setProblems] = useState<PageError['fields']>([]);
-  const [budget, setBudget] = useState<Budget>();
   const start = async (key: string): Promise<void> => {
     const values = fields && inputOf(fields, texts);
     const input = single === undefined ? (values ?? jsonOrText(json)) : values?.[single.name];
     const target = kind === 'task' ? { task: form.name } : { agent: form.name };
-    const options = omitUndefined({ budget, context, tenant: scope.tenant.trim() || undefined });
+    const options = omitUndefined({
+      budget: parseBudget(budget),
+      context,
+      tenant: scope.tenant.trim() || undefined,
+    });
     try {
       const { id } = await change('start', key, { ...target, input, ...options });
+      setDraft(EMPTY_INPUT);
       go(taskPath(id));
     } catch (error) {
       setProblems((error as PageError).fields);
       throw error;
     }
   };
-  const missing = fields?.some(({ required, name, initial }) => required && (texts[name] ?? initial) === '');
+  const readText = ({ name, initial }: SchemaField): string => texts[name] ?? initial;
+  const findProblem = (field: SchemaField): string | undefined =>
+    field.kind === 'json' ? findSyntaxProblem(readText(field), field.acceptsText) : undefined;
+  const isMissing = (field: SchemaField): boolean =>
+    field.required && readText(field) === '' && readEmptyValue(field) === undefined;
+  const inputProblem = fields === undefined ? findSyntaxProblem(json, acceptsText(form.input)) : undefined;
+  const unfinished = [
+    ...(fields ?? [])
+      .filter((one) => isMissing(one) || findProblem(one) || pending[one.name])
+      .map(({ name }) => name),
+    ...(inputProblem === undefined ? [] : ['Input']),
+    ...(contextProblem === undefined ? [] : ['Context']),
+  ];
   return (
     <>
       {fields === undefined ? (
         <label>
           Input, as text or JSON
+          {inputProblem !== undefined && <span class="problem">{inputProblem}</span>}
           <textarea
             class="code"
             rows={8}
             value={json}
-            onInput={({ currentTarget }) => setJson(currentTarget.value)}
+            onInput={({ currentTarget }) => setDraft({ ...draft, json: currentTarget.value })}
           />
         </label>
       ) : (
@@ -160,15 +206,22 @@ function InputForm({ kind, form }: InputFormProps): JSX.Element {
           <Field
             key={field.name}
             field={field}
-            text={texts[field.name] ?? field.initial}
-            problem={problems.find((one) => one.field.split('.')[0] === field.name)?.message}
-            onChange={(text) => setTexts((all) => ({ ...all, [field.name]: text }))}
+            text={readText(field)}
+            problem={
+              findProblem(field) ?? problems.find((one) => one.field.split('.')[0] === field.name)?.message
+            }
+            onChange={(text) => setDraft((now) => ({ ...now, texts: { ...now.texts, [field.name]: text } }))}
             onPending={(isPending) => setPending((all) => ({ ...all, [field.name]: isPending }))}
           />
         ))
       )}
-      <ScopeFields scope={scope} userField={form.userField} problem={contextProblem} onChange={setScope} />
-      <BudgetFields budget={budget} onChange={setBudget} />
+      <ScopeFields
+        scope={scope}
+        userField={form.userField}
+        problem={contextProblem}
+        onChange={(next) => setDraft({ ...draft, scope: next })}
+      />
+      <BudgetFields budget={budget} onChange={(next) => setDraft({ ...draft, budget: next })} />
       <p>
         <strong>Effects are real.</strong> Tools and delegates run, and model calls count against the team's
         budget.
@@ -177,13 +230,12 @@ function InputForm({ kind, form }: InputFormProps): JSX.Element {
         <p>The task asks for an approval first, because {form.approvalReason}.</p>
       )}
       <div class="actions">
-        <Action
-          kind="primary"
-          disabled={missing === true || contextProblem !== undefined || Object.values(pending).includes(true)}
-          run={start}
-        >
+        <Action kind="primary" disabled={unfinished.length > 0} run={start}>
           Start
         </Action>
+        {unfinished.length > 0 && (
+          <span class="faint">To start, complete or correct: {unfinished.join(', ')}</span>
+        )}
       </div>
     </>
   );
@@ -199,11 +251,13 @@ interface FieldProps {
 
 function Field({ field, text, problem, onChange, onPending }: FieldProps): JSX.Element {
   const { name, description, required, kind } = field;
+  const emptyValue = readEmptyValue(field);
   return (
     <label>
       {name}
       {!required && <span class="faint"> optional</span>}
       {description !== undefined && <span class="hint">{description}</span>}
+      {emptyValue === null && <span class="hint">An empty field is null.</span>}
       {problem !== undefined && <span class="problem">{problem}</span>}
       {field.needsFolder ? (
         <span class="hint">
@@ -211,7 +265,7 @@ function Field({ field, text, problem, onChange, onPending }: FieldProps): JSX.E
           <code>localFolder</code> and the client.
         </span>
       ) : field.file !== undefined ? (
-        <FileInput field={field.file} onChange={onChange} onPending={onPending} />
+        <FileInput field={field.file} json={text} onChange={onChange} onPending={onPending} />
       ) : kind === 'choice' || kind === 'yesNo' ? (
         <select value={text} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
           <option value="">choose</option>
@@ -225,7 +279,7 @@ function Field({ field, text, problem, onChange, onPending }: FieldProps): JSX.E
         <input
           type={kind}
           step="any"
-          placeholder={field.initial}
+          placeholder={emptyValue === null ? '' : field.initial}
           value={text}
           onInput={({ currentTarget }) => onChange(currentTarget.value)}
         />

@@ -1,11 +1,12 @@
 /** One thread as a chat. */
 import { Fragment, type JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { countOf } from '../../../../core/text/count-of';
 import { formatCost } from '../../../../format/usage';
 import { readChatId } from '../../chat-api';
 import { call } from '../data/call';
 import { chatPath, taskPath } from '../data/route';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
@@ -17,7 +18,7 @@ const INTERVAL = 2000;
 const PAGE = 50;
 
 export function ThreadView({ threadKey: key }: { readonly threadKey: string }): JSX.Element {
-  const [limit, setLimit] = useState(PAGE);
+  const [limit, setLimit] = useKept(`thread limit ${key}`, PAGE);
   const {
     value: latest,
     error,

@@ -1,11 +1,12 @@
 /** The recent threads: active ones first, then those whose last turn ended last. */
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { countOf } from '../../../../core/text/count-of';
 import { formatCost } from '../../../../format/usage';
 import type { ThreadSummary } from '../../api';
 import { call } from '../data/call';
 import { threadPath } from '../data/route';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
@@ -17,8 +18,8 @@ const PAGE = 25;
 const INTERVAL = 5000;
 
 export function ThreadsView(): JSX.Element {
-  const [typed, setTyped] = useState('');
-  const [limit, setLimit] = useState(PAGE);
+  const [typed, setTyped] = useKept('threads search', '');
+  const [limit, setLimit] = useKept('threads limit', PAGE);
   const id = useSettled(typed);
   const { value: latest, error } = usePolled(
     () => call('threads', { id, limit }),
