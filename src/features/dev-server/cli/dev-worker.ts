@@ -2,6 +2,7 @@
  * Worker process of `cadre dev`. It runs a worker and serves the workbench, both with one version of the
  * configuration. It ends when its parent has disconnected and its agents have finished.
  */
+import type { CadreWorker } from '../../../assembly/cadre-worker';
 import { keepCompiled } from '../../../cli-kit/compile-cache';
 import { untilAborted } from '../../../cli-kit/interrupt';
 import { Output } from '../../../cli-kit/output';
@@ -24,17 +25,20 @@ function end(): void {
   disconnected.abort();
 }
 
-async function start({ flags, page }: Extract<WorkerCommand, { type: 'start' }>): Promise<void> {
+async function start({ role, flags, page }: Extract<WorkerCommand, { type: 'start' }>): Promise<void> {
   const output = new Output(flags.json ?? false);
   try {
     await preloaded;
-    const { serveProject } = await import('./serve-project.js');
-    await serveProject(flags, page, output, async (worker) => {
+    const { serveProject, serveWorkbench } = await import('./serve-project.js');
+    const run = async (worker?: CadreWorker): Promise<void> => {
       isWorking = true;
-      await worker.runUntil(() => untilAborted(draining.signal));
-      output.line('Stopped. The next worker continues the unfinished steps.');
+      if (worker !== undefined) {
+        await worker.runUntil(() => untilAborted(draining.signal));
+        output.line('Stopped. The next worker continues the unfinished steps.');
+      }
       await untilAborted(disconnected.signal);
-    });
+    };
+    await (role === 'worker' ? serveProject(flags, page, output, run) : serveWorkbench(flags, page, run));
   } catch (error) {
     const { reportError } = await import('../../../cli-kit/report-error.js');
     process.exitCode = reportError(error, output);

@@ -4,13 +4,24 @@ import { type IncomingMessage, type ServerResponse, createServer, request as sen
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
-import { HOST, listen } from '../../workbench/server/serve-page';
+import type { PageFailure } from '../../workbench/api';
+import { Guard } from '../../workbench/server/guard';
+import { HOST, answerWithoutApi, listLocalHosts, listen } from '../../workbench/server/serve-page';
 import type { PageAccess } from './worker-messages';
 
 /** Time in ms for which a replaced process may finish its responses. The workbench then reconnects. */
 const RESPONSE_GRACE = 60_000;
 
-/** Gives the workbench one address, and forwards its requests to the newest worker process, which checks the token. */
+const NO_WORKER: PageFailure = {
+  type: 'PageServerGone',
+  message: 'The worker is not running.',
+  fix: 'The terminal of `cadre dev` shows the cause. This page reconnects when the worker has started.',
+};
+
+/**
+ * Gives the workbench one address, and forwards its requests to the newest worker process, which checks the token.
+ * Without such a process, it serves the files of the page itself.
+ */
 export class PageProxy {
   private readonly server = createServer((request, response) => {
     this.forward(request, response).catch(() => response.destroy());
@@ -40,7 +51,7 @@ export class PageProxy {
     this.isPaused = true;
   }
 
-  /** Forwards requests to `port`. Without a port, they fail. */
+  /** Forwards requests to `port`. Without a port, API calls fail. */
   resume(port: number | undefined): void {
     this.target = port;
     this.isPaused = false;
@@ -64,13 +75,16 @@ export class PageProxy {
     if (this.isPaused) await once(this.events, 'resume');
     if (response.destroyed) return;
     const { target: port } = this;
-    if (port === undefined) return refuse(response);
+    if (port === undefined) return this.answerAlone(request, response);
     const { method, url: path, headers } = request;
     const forwarded = send({ host: HOST, port, method, path, headers, agent: false }, (answer) => {
       response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
       pipeline(answer, response, () => undefined);
     });
-    forwarded.on('error', () => (response.headersSent ? response.destroy() : refuse(response)));
+    forwarded.on('error', () => {
+      if (response.headersSent) response.destroy();
+      else this.answerAlone(request, response).catch(() => response.destroy());
+    });
     this.open.set(response, port);
     response.once('close', () => {
       this.open.delete(response);
@@ -78,11 +92,9 @@ export class PageProxy {
     });
     request.pipe(forwarded);
   }
-}
 
-function refuse(response: ServerResponse): void {
-  const message =
-    'The worker is not running. Fix the error in the terminal of `cadre dev`, and reload this page.';
-  response.writeHead(503, { 'content-type': 'application/json', 'cache-control': 'no-store' });
-  response.end(JSON.stringify({ error: { type: 'ConfigInvalid', message } }));
+  private async answerAlone(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const guard = new Guard(this.token, listLocalHosts(this.access.proxyPort));
+    await answerWithoutApi(request, response, guard, NO_WORKER);
+  }
 }

@@ -3,7 +3,7 @@ import type { LoadedConfig } from '../../../assembly/config';
 import { DEFAULT_GRACE, openWorker, reportReady } from '../../../cli-kit/open-worker';
 import type { CommonFlags } from '../../../cli-kit/options/connection-options';
 import type { Output } from '../../../cli-kit/output';
-import { configOf, createClient } from '../../../cli-kit/session';
+import { configOf, createClient, openSession } from '../../../cli-kit/session';
 import { findOperatorWaits } from '../../../models/tools/operator-waits';
 import { WorkflowThreads } from '../../../workers/bundle/workflow-worker-threads';
 import { openPage } from '../../workbench/cli/page';
@@ -39,6 +39,22 @@ export async function serveProject(
       await page.close();
     }
   });
+}
+
+/** Loads the configuration, and serves the workbench without a worker until `run` has ended. */
+export async function serveWorkbench(
+  flags: CommonFlags,
+  access: PageAccess,
+  run: () => Promise<void>,
+): Promise<void> {
+  await using session = await openSession(flags);
+  const page = await openPage(session, { ...access, port: 0 });
+  report({ type: 'ready', pagePort: page.port, thread: threads.settings });
+  try {
+    await run();
+  } finally {
+    await page.close();
+  }
 }
 
 /** The parent cannot find workflow modules and computed imports without running the project. */

@@ -9,9 +9,17 @@ export interface PageAccess {
   readonly token: string;
 }
 
+/** A `worker` runs tasks and serves the workbench. A `workbench` only serves it. */
+export type ProcessRole = 'worker' | 'workbench';
+
 export type WorkerCommand =
   | { readonly type: 'preload'; readonly flags: CommonFlags; readonly thread: ThreadSettings | undefined }
-  | { readonly type: 'start'; readonly flags: CommonFlags; readonly page: PageAccess }
+  | {
+      readonly type: 'start';
+      readonly role: ProcessRole;
+      readonly flags: CommonFlags;
+      readonly page: PageAccess;
+    }
   /** Take no new work, but keep serving the workbench. */
   | { readonly type: 'drain' };
 

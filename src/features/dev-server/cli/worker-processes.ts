@@ -6,17 +6,21 @@ import type { OperatorWaitWarning } from '../../../models/tools/operator-waits';
 import type { ThreadSettings } from '../../../workers/bundle/workflow-worker-threads';
 import type { PageProxy } from './page-proxy';
 import { readVersion } from './watched-files';
-import type { WorkerCommand, WorkerReport } from './worker-messages';
+import type { ProcessRole, WorkerCommand, WorkerReport } from './worker-messages';
 
 /** Time in ms before the next spare process starts, so that it does not slow down the first answer. */
 const SPARE_DELAY = 1000;
+
+export type ProcessEnd = Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>;
 
 interface Listeners {
   /** Receives the files of the modules that the current worker uses. */
   onModules(files: readonly string[]): void;
   /** Receives the tools of the current worker that can wait for an operator. */
   onTrust(warnings: readonly OperatorWaitWarning[]): void;
-  /** Called if the current worker ends unexpectedly. */
+  /** Called if the current worker is killed, or ends after it was ready. The workbench waits for the next `start`. */
+  onCrash(end: ProcessEnd): void;
+  /** Called if the current process cannot start, or if it ends and has served only the workbench. */
   onFailure(): void;
 }
 
@@ -24,6 +28,7 @@ interface Listeners {
 export class WorkerProcesses {
   private readonly running = new Set<ChildProcess>();
   private current: ChildProcess | undefined;
+  private role: ProcessRole = 'worker';
   /** The last process that became ready. It keeps serving the workbench if a later one fails to start. */
   private serving: { readonly child: ChildProcess; readonly port: number } | undefined;
   private spare: { readonly child: ChildProcess; readonly fingerprint: string } | undefined;
@@ -36,10 +41,11 @@ export class WorkerProcesses {
     private readonly listeners: Listeners,
   ) {}
 
-  start(): void {
+  start(role: ProcessRole = 'worker'): void {
     clearTimeout(this.spareTimer);
+    this.role = role;
     this.current = this.takeSpare() ?? this.spawn();
-    send(this.current, { type: 'start', flags: this.flags, page: this.page.access });
+    send(this.current, { type: 'start', role, flags: this.flags, page: this.page.access });
   }
 
   /** Makes new work and requests of the workbench wait for the next {@link start}. */
@@ -77,15 +83,23 @@ export class WorkerProcesses {
       if (report.type === 'trust') this.listeners.onTrust(report.warnings);
       if (report.type === 'ready') this.promote(child, report);
     });
-    child.once('exit', () => {
-      this.running.delete(child);
-      if (child === this.serving?.child) this.serving = undefined;
-      if (child !== this.current) return;
+    child.once('exit', () => this.handleExit(child));
+    return child;
+  }
+
+  private handleExit(child: ChildProcess): void {
+    this.running.delete(child);
+    const wasReady = child === this.serving?.child;
+    if (wasReady) this.serving = undefined;
+    if (child !== this.current) return;
+    if (this.role === 'worker' && (wasReady || child.signalCode !== null)) {
+      this.page.pause();
+      this.listeners.onCrash(child);
+    } else {
       this.page.resume(this.serving?.port);
       this.scheduleSpare();
       this.listeners.onFailure();
-    });
-    return child;
+    }
   }
 
   private promote(child: ChildProcess, report: Extract<WorkerReport, { type: 'ready' }>): void {

@@ -74,7 +74,7 @@ export async function servePage(
   const { port: bound } = server.address() as AddressInfo;
   const own = proxyPort ?? bound;
   const base = origin ?? `http://${HOST}:${own}`;
-  const hosts = [`${HOST}:${own}`, `localhost:${own}`, new URL(base).host];
+  const hosts = [...listLocalHosts(own), new URL(base).host];
   const requests = new Requests(api, new Guard(token, hosts));
   server.on('request', (request, response) => {
     // One request must never end the process, whatever goes wrong.
@@ -92,6 +92,11 @@ export async function servePage(
         server.closeAllConnections();
       }),
   };
+}
+
+/** Returns the values of the `Host` header for a port of this machine. */
+export function listLocalHosts(port: number): string[] {
+  return [`${HOST}:${port}`, `localhost:${port}`];
 }
 
 /** Listens on `port`, or by default on {@link DEFAULT_PORT} or a free port. */
@@ -123,6 +128,35 @@ function readUrl(text: string): string {
   return url.origin;
 }
 
+/** Serves the files of the page, and refuses its API calls with `failure`. */
+export function answerWithoutApi(
+  request: IncomingMessage,
+  response: ServerResponse,
+  guard: Guard,
+  failure: PageFailure,
+): Promise<void> {
+  return answerRequest(request, response, guard, async () => send(response, 503, failure));
+}
+
+/** Checks a request, and sends a file or calls `answerApi` with the name of a function. The chat has no name. */
+async function answerRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  guard: Guard,
+  answerApi: (name: string | undefined) => Promise<void>,
+): Promise<void> {
+  // `new URL` throws for some paths that a browser or another program may send.
+  const [path = '/'] = (request.url ?? '/').split('?');
+  const name = /^\/api\/(\w+)$/.exec(path)?.[1];
+  const isChat = `${path}/`.startsWith(`${CHAT_ROUTE}/`);
+  for (const [header, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(header, value);
+  const refused = guard.refusal(request, isChat || name !== undefined);
+  if (refused !== undefined) send(response, refused.status, { type: 'Refused', message: refused.message });
+  else if (isChat) await answerApi(undefined);
+  else if (name !== undefined) await answerApi(name);
+  else await sendFile(path, request, response);
+}
+
 class Requests {
   /** Number of answers that are being streamed. */
   streams = 0;
@@ -133,18 +167,12 @@ class Requests {
     private readonly guard: Guard,
   ) {}
 
-  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // `new URL` throws for some paths that a browser or another program may send.
-    const [path = '/'] = (request.url ?? '/').split('?');
-    const name = /^\/api\/(\w+)$/.exec(path)?.[1];
-    const isChat = `${path}/`.startsWith(`${CHAT_ROUTE}/`);
-    for (const [header, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(header, value);
-    const refused = this.guard.refusal(request, isChat || name !== undefined);
-    if (refused !== undefined) {
-      send(response, refused.status, { type: 'Refused', message: refused.message });
-    } else if (isChat) await serveFetch((sent) => this.api.handleChat(sent), request, response);
-    else if (name !== undefined) await this.call(name, request, response);
-    else await sendFile(path, request, response);
+  answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    return answerRequest(request, response, this.guard, (name) =>
+      name === undefined
+        ? serveFetch((sent) => this.api.handleChat(sent), request, response)
+        : this.call(name, request, response),
+    );
   }
 
   private async call(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
