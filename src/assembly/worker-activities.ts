@@ -27,6 +27,7 @@ import { NO_DEPLOYMENT, PROBE_ACTIVITIES, deploymentOf } from '../workers/deploy
 import { makeReplayCheck } from '../workers/bundle/replay-check';
 import { ownActivities } from '../workers/own-activities';
 import { decideLocallyActivity } from '../activities/election/decide-locally';
+import { LatestTerm } from '../client/election/latest-term';
 import { checkHolderActivity } from '../features/queue/worker/check-holder';
 import { joinQueueActivity } from '../features/queue/worker/join-queue';
 import { turnActivities } from '../features/thread/worker/turn-activities';
@@ -99,6 +100,7 @@ export function assembleActivities(
   const pass = passActivity({ ...team, tasks: batchTasks, artifacts });
   const hasTurnHook = options.onTurnEnd !== undefined;
   const turns = { temporal: options.client, cadre, artifacts, agents: team.agents, hasTurnHook };
+  const decidesWithoutLease = options.letsElectionSleep && options.roles?.includes('leader') === true;
   const builtIn = {
     ...activities,
     [PROBE_ACTIVITY]: () => Promise.resolve(names),
@@ -128,7 +130,12 @@ export function assembleActivities(
     ...mapActivities({ temporal: options.client, cadre, artifacts }, streams),
     [SWEEP_WORKFLOW]: () => sweep(options.client, cadre),
     [RESOLVE_TASK_ACTIVITY]: resolveTaskActivity(options.tasks ?? [], mayConvert),
-    [DECIDE_ACTIVITY]: decideLocallyActivity({ ...options, ...team, term: () => options.present.term }),
+    [DECIDE_ACTIVITY]: decideLocallyActivity({
+      ...options,
+      ...team,
+      term: () => options.present.term,
+      latestTerm: decidesWithoutLease ? new LatestTerm(options.client, cadre) : undefined,
+    }),
     [PASS_ACTIVITY]: (request: PassRequest) =>
       retryOnlyOutages(PASS_ATTEMPTS, () => pass(request, log), PASS_OUTAGE_LIMIT),
     [RANGE_ACTIVITY]: rangeActivity({

@@ -138,8 +138,14 @@ describe("a worker passes a decision to the leader's queue", () => {
       why: 'noQuorum',
     },
   };
-  const decide = (work: LocalWork, lead: Partial<LeaderTerm> = {}, more: string[] = []) =>
+  const decide = (
+    work: LocalWork,
+    lead: Partial<LeaderTerm> = {},
+    more: string[] = [],
+    read?: () => Promise<number | undefined>,
+  ) =>
     decideLocallyActivity({
+      latestTerm: read && { read },
       cadre: 'cadre',
       agents: agentsByName([...agents, ...more.map((name) => agent(name, fail))]),
       tasks: tasksByName(tasks),
@@ -162,5 +168,18 @@ describe("a worker passes a decision to the leader's queue", () => {
   ])('if %s', async (_title, work, lead, more) => {
     expect(await decide(work)).toMatchObject({ outcome: { term: 5 } });
     expect(await decide(work, lead, more)).toBeNull();
+  });
+
+  test.each<[string, () => Promise<number | undefined>, string[]]>([
+    ['is missing', () => Promise.resolve(undefined), []],
+    ['cannot be read', () => Promise.reject(new Error('unavailable')), []],
+    ['has a lower term than the task', () => Promise.resolve(4), []],
+    ['has an arbiter', () => Promise.resolve(6), ['arbiter']],
+  ])('if an election that may sleep %s', async (_title, read, more) => {
+    const withoutLease = { held: () => false };
+    expect(await decide(arbitrate, withoutLease, [], () => Promise.resolve(6))).toMatchObject({
+      outcome: { term: 6 },
+    });
+    expect(await decide(arbitrate, withoutLease, more, read)).toBeNull();
   });
 });

@@ -3,6 +3,7 @@ import { CadreClient } from '../../src/assembly/cadre-client';
 import { connect } from '../../src/client/connection/connection';
 import { DEFAULT_CADRE } from '../../src/core/naming/names';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
+import type { TemporalExtensions } from '../../src/storage/temporal-extensions';
 import { HostedCli } from './hosted-cli';
 import { type DevServer, startDevServer } from './dev-server';
 import { TemporaryFolder } from './temporary-folder';
@@ -39,12 +40,16 @@ export class CliStage extends HostedCli {
   }
 
   /** Returns a client of `cadre`, which stays open until {@link close}. */
-  async client(cadre = DEFAULT_CADRE): Promise<CadreClient> {
+  async client(cadre = DEFAULT_CADRE, extensions: TemporalExtensions = {}): Promise<CadreClient> {
     const kept = this.clients.get(cadre);
     if (kept !== undefined) return kept;
     const { address, namespace } = this.server;
     const temporal = await connect({ address, namespace, configured: true });
-    const client = new CadreClient(temporal, { cadre, artifacts: new FileArtifactStore(this.artifacts) });
+    const client = new CadreClient(temporal, {
+      cadre,
+      artifacts: new FileArtifactStore(this.artifacts),
+      ...extensions,
+    });
     this.clients.set(cadre, client);
     return client;
   }

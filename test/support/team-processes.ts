@@ -7,11 +7,12 @@ import type { CadreWorkerOptions } from '../../src/workers/worker-options';
 import { readLeader } from '../../src/client/election/leader';
 import { type ElectionState, IDLE_TIME, type PastTerm, isAsleep } from '../../src/core/election/election';
 import type { LoggedTaskEvent } from '../../src/core/event-log/projection';
+import { omitUndefined } from '../../src/core/values/omit-undefined';
 import { type CliProcess, jsonLines, until } from './cli';
 import { CliStage } from './cli-stage';
 import type { DevServer } from './dev-server';
 import { LOOK_INTERVAL, type LoggedTerm, electionState, stands, termsOf } from './election-log';
-import { teamSource, workerSource } from './team-source';
+import { type TeamSettings, teamSource, workerSource } from './team-source';
 
 /** Line of the ledger that the team's agents write outside Temporal. */
 export interface Act {
@@ -35,17 +36,16 @@ export class TeamProcesses {
 
   private constructor(
     readonly cli: CliStage,
-    idleTime: number | undefined,
+    private readonly settings: TeamSettings,
   ) {
     const { folder } = cli;
     this.ledger = join(folder.path, 'ledger.jsonl');
     appendFileSync(this.ledger, '');
-    this.config = folder.write('cadre.config.js', teamSource(folder.path, this.ledger, idleTime));
+    this.config = folder.write('cadre.config.js', teamSource(folder.path, this.ledger, settings));
   }
 
-  /** `idleTime`: time in ms after which an election sleeps. Default: that of the product. */
-  static async start({ idleTime }: { idleTime?: number } = {}): Promise<TeamProcesses> {
-    return new TeamProcesses(await CliStage.start({ onDisk: true }), idleTime);
+  static async start(settings: TeamSettings = {}): Promise<TeamProcesses> {
+    return new TeamProcesses(await CliStage.start({ onDisk: true }), settings);
   }
 
   close(): Promise<void> {
@@ -78,7 +78,7 @@ export class TeamProcesses {
    * Starts a worker process with options for which `cadre worker` has no flag, and waits until it is ready.
    */
   async workerOf(
-    options: Pick<CadreWorkerOptions, 'cadre' | 'identity' | 'roles' | 'leadership' | 'lease'> & {
+    options: Pick<CadreWorkerOptions, 'cadre' | 'identity' | 'roles' | 'leadership' | 'lease' | 'term'> & {
       onTerm?: true;
     },
     address = this.server.address,
@@ -97,12 +97,24 @@ export class TeamProcesses {
 
   /** Returns a client of `cadre`, which stays open until {@link close}. */
   client(cadre: string): Promise<CadreClient> {
-    return this.cli.client(cadre);
+    const { encryptionKeys } = this.settings;
+    return this.cli.client(cadre, omitUndefined({ encryptionKeys }));
   }
 
   /** Starts a task that the agent `planner` plans. */
   async task(cadre: string, id: string, goal = 'a goal'): Promise<TaskHandle> {
     return (await this.client(cadre)).start({ goal }, { id });
+  }
+
+  /** Starts a task that needs no leader agent. */
+  async definedTask(cadre: string, id: string): Promise<TaskHandle> {
+    return (await this.client(cadre)).start('fence', id, { id });
+  }
+
+  /** Runs a task that needs no leader agent. Returns the term that its step got. */
+  async readStepTerm(cadre: string, id: string): Promise<number | undefined> {
+    await (await this.definedTask(cadre, id)).result();
+    return this.acts('echo', id).at(-1)?.term;
   }
 
   /** Makes `agent` wait in the task `id` until {@link release}. */

@@ -2,6 +2,12 @@ import { join } from 'node:path';
 import { IDLE_TIME } from '../../src/core/election/election';
 import { ROOT } from './cli';
 
+export interface TeamSettings {
+  /** Time in ms after which an election sleeps. Default: that of the product. */
+  readonly idleTime?: number;
+  readonly encryptionKeys?: string;
+}
+
 /**
  * Returns a configuration file for worker processes, with the leader's agents and a team. The agents write
  * their actions to `ledger`, and wait while `folder` has a file `hold-AGENT-TASK`.
@@ -13,14 +19,15 @@ import { ROOT } from './cli';
  * - `echo` returns its input.
  * - `gate` is the agent that tests make wait.
  *
- * `idleTime` replaces the time in ms after which an election sleeps.
+ * The task `fence` calls `echo`, and needs no leader agent.
  */
-export function teamSource(folder: string, ledger: string, idleTime = IDLE_TIME): string {
+export function teamSource(folder: string, ledger: string, settings: TeamSettings): string {
+  const { idleTime = IDLE_TIME, ...options } = settings;
   return `
 const { appendFileSync, existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { setTimeout: pause } = require('node:timers/promises');
-const { defineAgent, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
+const { defineAgent, defineTask, defineTeam } = require(${JSON.stringify(join(ROOT, 'dist', 'index.js'))});
 require(${JSON.stringify(join(ROOT, 'dist', 'core', 'election', 'election.js'))}).IDLE_TIME = ${idleTime};
 const anything = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
 const write = (what, agent, { task, step, idempotencyKey, attempt, term }) =>
@@ -76,11 +83,20 @@ const afterWaiting = (value) => async (input, _context, wait) => {
   await wait();
   return value(input);
 };
+const echo = make('echo', (input) => input);
+const fence = defineTask({
+  name: 'fence',
+  description: 'Calls one agent',
+  input: anything,
+  run: (input, { call }) => call(echo, input),
+});
 module.exports = defineTeam({
+  ...${JSON.stringify(options)},
+  tasks: [fence],
   agents: [
     make('planner', planner, { deaf: (context) => addressIn(context) !== undefined }),
     make('aggregator', afterWaiting(({ outputs }) => outputs)),
-    make('echo', (input) => input),
+    echo,
     make('gate', afterWaiting(() => 'open')),
   ],
 });
@@ -97,14 +113,14 @@ const { NativeConnection } = require(${JSON.stringify(join(ROOT, 'node_modules',
 const { CadreWorker } = require(${JSON.stringify(join(ROOT, 'dist', 'workers', 'index.js'))});
 const { FileArtifactStore } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 'artifact-store.js'))});
 const { installRuntime } = require(${JSON.stringify(join(ROOT, 'dist', 'workers', 'runtime.js'))});
-const { agents } = require(${JSON.stringify(config)});
+const { agents, tasks, encryptionKeys } = require(${JSON.stringify(config)});
 void (async () => {
   installRuntime('ERROR');
   const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
   const artifacts = new FileArtifactStore(${JSON.stringify(artifacts)});
   const options = JSON.parse(process.argv[2]);
   if (options.onTerm) options.onTerm = (term, leads) => console.log('onTerm', term, leads);
-  const worker = await CadreWorker.create({ connection, artifacts, agents, ...options });
+  const worker = await CadreWorker.create({ connection, artifacts, agents, tasks, encryptionKeys, ...options });
   process.once('SIGTERM', () => worker.shutdown());
   console.log('worker ready');
   await worker.run();

@@ -160,7 +160,7 @@ export class Candidate {
       giveBack = (higher) => reject(termTooLow(`A task has seen the higher term ${higher}`, higher));
     });
     const idleWatch = new IdleWatch(this.options);
-    // Each decision checks the lease at its start and at its end, also a local one.
+    // Each decision checks the lease at its start and at its end.
     const held = (): boolean => {
       idleWatch.noteDecision();
       return lease.held();

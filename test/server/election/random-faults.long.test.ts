@@ -12,6 +12,7 @@ import { SOAK, rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import { TcpProxy } from '../../support/tcp-proxy';
 import { TeamProcesses, logOf } from '../../support/team-processes';
+import { key } from '../extensions/stage';
 
 const CADRE = 'faults';
 const DURATION = rounds(5000, 20_000);
@@ -73,11 +74,12 @@ async function harm(until: number): Promise<void> {
   );
 }
 
-/** `longestPause`: in ms, between two tasks. */
+/** Starts pairs of a goal and a task that needs no leader agent. `longestPause`: in ms, between two pairs. */
 async function startTasks(until: number, longestPause: number): Promise<TaskHandle[]> {
   const tasks: TaskHandle[] = [];
   while (Date.now() < until) {
-    tasks.push(await team.task(CADRE, `task-${tasks.length}`, `take ${tasks.length % 4 || 1} steps`));
+    tasks.push(await team.task(CADRE, `task-${tasks.length}`, `take ${1 + (tasks.length % 3)} steps`));
+    tasks.push(await team.definedTask(CADRE, `task-${tasks.length}`));
     await delay(random.between(0, longestPause));
   }
   return tasks;
@@ -116,6 +118,15 @@ async function expectBegunInItsTerm({ id }: TaskHandle, terms: readonly LoggedTe
   }
 }
 
+/** Checks that no task was planned in a lower term than one that a leader had taken before the task began. */
+async function expectLatestTerm(task: TaskHandle, terms: readonly LoggedTerm[]): Promise<void> {
+  const log = await logOf(task);
+  const began = log[0]?.time ?? Number.NaN;
+  const latest = terms.findLast(({ taken = Infinity }) => taken < began);
+  const planned = log.find((event) => event.type === 'planned');
+  expect(planned?.term).toBeGreaterThanOrEqual(latest?.term ?? Number.NaN);
+}
+
 /** Checks that no attempt of a step started twice, and that each step has one idempotency key. */
 function expectOneEffect(): void {
   const attempts = new Map<string, number>();
@@ -133,17 +144,18 @@ function expectOneEffect(): void {
 const SHORT_IDLE_TIME = 200;
 
 test.each([
-  { election: 'stays awake', idleTime: IDLE_TIME, duration: DURATION, longestPause: 400 },
+  { election: 'stays awake', keys: {}, idleTime: IDLE_TIME, duration: DURATION, longestPause: 400 },
   {
-    election: 'often sleeps',
+    election: 'often sleeps, in a team with a key',
+    keys: { encryptionKeys: key('one', 1) },
     idleTime: SHORT_IDLE_TIME,
     duration: 4 * DURATION,
     longestPause: 4 * SHORT_IDLE_TIME,
   },
 ])(
   `with any faults of the workers and an election that $election, every task completes, with increasing terms (CADRE_TEST_SEED=${seed})`,
-  async ({ idleTime, duration, longestPause }) => {
-    team = await TeamProcesses.start({ idleTime });
+  async ({ keys, idleTime, duration, longestPause }) => {
+    team = await TeamProcesses.start({ idleTime, ...keys });
     victims.push(...(await Promise.all(Array.from({ length: WORKERS }, () => Victim.start()))));
     await (idleTime === IDLE_TIME ? team.leader(CADRE) : team.sleeps(CADRE));
     const until = Date.now() + duration;
@@ -155,6 +167,7 @@ test.each([
     for (const task of tasks) {
       expectForward(await logOf(task));
       await expectBegunInItsTerm(task, terms);
+      await expectLatestTerm(task, terms);
     }
     expectOneEffect();
   },

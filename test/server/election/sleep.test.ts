@@ -1,4 +1,5 @@
 // Elections that sleep after a second without a decision, with worker processes on a real server.
+import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { GRPC_STATUS } from '../../../src/client/connection/grpc-status';
 import { electionId } from '../../../src/core/naming/names';
@@ -66,6 +67,34 @@ test('a decision wakes the election in a higher term, and no leader is reported 
     ({ term } = await team.sleeps(cadre, term));
   }
   expectOneHolderATerm(await team.terms(cadre));
+});
+
+describe('a task that needs no leader agent', () => {
+  test('gets the latest term, and does not wake the election', async () => {
+    const cadre = 'undisturbed';
+    await team.workerOf({ cadre, lease });
+    const first = await team.sleeps(cadre);
+    const run = await readRunId(cadre);
+    expect(await team.readStepTerm(cadre, `${cadre}-before`)).toBe(first.term);
+    expect(await readRunId(cadre)).toBe(run);
+
+    await runTask(cadre, 'goal');
+    const second = await team.sleeps(cadre, first.term);
+    expect(await team.readStepTerm(cadre, `${cadre}-after`)).toBe(second.term);
+  });
+
+  test('does not keep the election awake', async () => {
+    const cadre = 'bustling';
+    await team.workerOf({ cadre, lease });
+    const slept = new AbortController();
+    const runTasks = async (): Promise<void> => {
+      while (!slept.signal.aborted) await team.readStepTerm(cadre, randomUUID());
+    };
+    const running = runTasks();
+    const { term } = await team.sleeps(cadre).finally(() => slept.abort());
+    await running;
+    expect(await team.readStepTerm(cadre, `${cadre}-last`)).toBe(term);
+  });
 });
 
 test("a task's worker wakes the election without a candidate's help", async () => {
