@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { Context } from '@temporalio/activity';
 import { reuseBlockedAnswer, reuseBlockedResult } from '../../src/activities/attempt/blocked-event-loop';
 import { type AttemptScope, makeActivityScope } from '../../src/activities/attempt/scope';
+import { DECISION_HEARTBEAT_TIMEOUT } from '../../src/core/election/election';
 
 const LIMIT = 150;
 const warnings: string[] = [];
@@ -72,6 +73,17 @@ test('an answer that came after the loss of leadership is used once, for the sam
   expect(ask).toHaveBeenCalledTimes(2);
   await reuseBlockedAnswer(activity(1, ''), about, () => true, ask);
   expect(ask).toHaveBeenCalledTimes(3);
+});
+
+test('an answer that came after the timeout of its decision is used, although the lease has lasted', async () => {
+  const about = { name: 'planner', root: randomUUID(), question: { goal: 'a plan' } };
+  const ask = (answer: () => Promise<string>) =>
+    reuseBlockedAnswer(activity(1, ''), about, () => true, answer);
+  await ask(async () => {
+    block(DECISION_HEARTBEAT_TIMEOUT);
+    return 'late';
+  });
+  expect(await ask(async () => 'repeated')).toBe('late');
 });
 
 test('an agent of the leader that never ends does not delay the next question', async () => {

@@ -4,7 +4,7 @@
  * again.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { LEASE_DURATION } from '../../core/election/election';
+import { DECISION_HEARTBEAT_INTERVAL, DECISION_HEARTBEAT_TIMEOUT } from '../../core/election/election';
 import { canonicalJson } from '../../core/values/json';
 import type { AttemptScope } from './scope';
 import { digest } from '../../util/digest';
@@ -48,8 +48,8 @@ export async function reuseBlockedResult<Value>(
 }
 
 /**
- * Asks an agent of the leader. An agent that blocks the event loop may cost the worker its leadership. If the
- * worker leads again and asks the same `question` for the same task, it gets the late answer.
+ * Asks an agent of the leader. If the agent blocks the event loop, the decision may time out, or the worker may lose
+ * its leadership. If the worker then asks the same `question` for the same task, it gets the late answer.
  */
 export async function reuseBlockedAnswer(
   { log }: Pick<AttemptScope, 'log'>,
@@ -58,16 +58,22 @@ export async function reuseBlockedAnswer(
   ask: () => Promise<unknown>,
 ): Promise<unknown> {
   const key = digest(canonicalJson({ name, root, question }));
-  // Do not wait for an answer that is not there yet, because its agent may never end.
-  const earlier = await Promise.race([results.get(key), Promise.resolve(undefined)]);
+  const earlier = await readResult(key);
   results.delete(key);
   if (earlier !== undefined) {
-    log.warn(`${formatBlocked(name, earlier)}. The worker had lost the lead.`);
+    log.warn(`${formatBlocked(name, earlier)}. Its decision was requested again.`);
     return earlier.value;
   }
-  const answer = await keepIfLate(key, LEASE_DURATION, ask);
-  if (isLeading()) results.delete(key);
+  const answer = await keepIfLate(key, DECISION_HEARTBEAT_TIMEOUT, ask);
+  const { blocked = 0 } = (await readResult(key)) ?? {};
+  const mayHaveTimedOut = blocked > DECISION_HEARTBEAT_TIMEOUT - DECISION_HEARTBEAT_INTERVAL;
+  if (isLeading() && !mayHaveTimedOut) results.delete(key);
   return answer;
+}
+
+/** Does not wait for a result that is not there yet, because its agent may never end. */
+function readResult(key: string): Promise<Result | undefined> {
+  return Promise.race([results.get(key), Promise.resolve(undefined)]);
 }
 
 /** Runs `run`. Keeps the result if the event loop was blocked for a large part of `limit` ms. */

@@ -37,6 +37,11 @@ export function heartbeatsPerMonth(lease = LEASE_DURATION): number {
   return Math.round(30 * 24 * 60 * 60 * 1000 * (1 / renewalInterval(lease) + 1 / (0.8 * lease)));
 }
 
+/** Heartbeat timeout of a decision on the leader's queue, in ms. It does not depend on the lease. */
+export const DECISION_HEARTBEAT_TIMEOUT = 1500;
+/** Longest time between two heartbeats of a decision, in ms. */
+export const DECISION_HEARTBEAT_INTERVAL = 300;
+
 /** Time in ms without a decision after which a leader lets the election sleep. */
 export const IDLE_TIME = 30_000;
 /** The result of the activity `lead`, and the `reason` of its term's end, if the leader had no decision to make. */

@@ -4,7 +4,7 @@ import {
   type LeaderTerm,
   createLeaderActivities,
 } from '../../activities/election';
-import { LEASE_RENEWAL_INTERVAL } from '../../core/election/election';
+import { DECISION_HEARTBEAT_INTERVAL } from '../../core/election/election';
 import { leaderQueue } from '../../core/naming/names';
 import { type Deployment, PROBE_ACTIVITIES, versioned } from '../deployment';
 import { isBusy, stopWorker } from '../stop-worker';
@@ -109,7 +109,7 @@ function workerOptions(
     // A frozen leader can receive one task per open poll, and that task is delayed until it times out. So use
     // a single poll.
     activityTaskPollerBehavior: { type: 'simple-maximum', maximum: 1 },
-    maxHeartbeatThrottleInterval: LEASE_RENEWAL_INTERVAL,
+    maxHeartbeatThrottleInterval: DECISION_HEARTBEAT_INTERVAL,
     shutdownGraceTime: grace,
   };
 }

@@ -16,7 +16,7 @@ import {
 import { ActivityFailure, ApplicationFailure } from '@temporalio/common';
 import { backoff } from '../../core/time/backoff';
 import { readRefusal } from '../../core/breaker/refusal';
-import { type ElectionSinks, LEASE_DURATION, WAKE_ACTIVITY } from '../../core/election/election';
+import { type ElectionSinks, DECISION_HEARTBEAT_TIMEOUT, WAKE_ACTIVITY } from '../../core/election/election';
 import type { Envelope } from '../../core/attempt/envelope';
 import { failureDetails, failureInfo } from '../../core/errors/failure-info';
 import type { FailureInfo } from '../../core/errors/failures';
@@ -162,7 +162,7 @@ function schedule<Request, Outcome>(
     taskQueue: leaderQueue(workflowInfo().taskQueue),
     activityId: storedActivityId(activityId),
     startToCloseTimeout: '10 minutes',
-    heartbeatTimeout: LEASE_DURATION,
+    heartbeatTimeout: DECISION_HEARTBEAT_TIMEOUT,
     retry: { maximumAttempts: 1 },
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     summary: oneLine(summary, SUMMARY_MAXIMUM_LENGTH),
