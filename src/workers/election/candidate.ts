@@ -12,7 +12,7 @@
  * 5. A leader without decisions gives its term back, and the election sleeps. That worker stays a candidate.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { Context, type Info, heartbeat } from '@temporalio/activity';
+import { Context, type Info } from '@temporalio/activity';
 import { type Client, isGrpcServiceError } from '@temporalio/client';
 import { type NativeConnection, Worker } from '@temporalio/worker';
 import { GRPC_STATUS } from '../../client/connection/grpc-status';
@@ -30,6 +30,7 @@ import { toApplicationFailure } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, candidatesQueue, electionId } from '../../core/naming/names';
 import { IdleWatch, countWaitingDecisions } from './idle-watch';
+import { REPORT_TIME_LIMIT, leadAndReport } from './lead-and-report';
 import type { LeaderQueuePoller } from './leader-worker';
 import { stopWorker } from '../stop-worker';
 import { Lease, type LeaseEnd, type Renewal } from './lease';
@@ -114,10 +115,12 @@ export class Candidate {
       namespace,
       identity,
       taskQueue: candidatesQueue(cadre),
-      activities: { [LEAD_ACTIVITY]: (envelope: Envelope) => this.lead(envelope.term) },
+      activities: {
+        [LEAD_ACTIVITY]: ({ term }: Envelope) => leadAndReport(this.options, () => this.lead(term)),
+      },
       maxConcurrentActivityTaskExecutions: 1,
       // Time to hand a term over. If it takes longer, the term is lost and the next one starts anyway.
-      shutdownGraceTime: LEASE_DURATION,
+      shutdownGraceTime: REPORT_TIME_LIMIT,
     });
   }
 
@@ -198,8 +201,6 @@ export class Candidate {
   /** Renews the lease. The SDK's own heartbeats do not report whether they arrived. */
   private async renew(taskToken: Uint8Array, timeout: number): Promise<Renewal> {
     const { client, namespace, identity } = this.options;
-    // The SDK cancels an activity that has not called this for long.
-    heartbeat();
     try {
       const { cancelRequested } = await client.withDeadline(Date.now() + timeout, () =>
         client.workflowService.recordActivityTaskHeartbeat({ namespace, taskToken, identity }),
