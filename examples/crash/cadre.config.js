@@ -26,4 +26,5 @@ const watched = embeddedAgents
     }),
   );
 
-module.exports = defineTeam({ cadre: 'crash-demo', agents: [planner, ...watched] });
+// The demo kills the leader, and the default lease waits 4 s.
+module.exports = defineTeam({ cadre: 'crash-demo', lease: '1.5 s', agents: [planner, ...watched] });

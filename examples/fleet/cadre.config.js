@@ -62,6 +62,7 @@ function refusal() {
 
 module.exports = defineTeam({
   leadership: 'elected', // so that the faults also hit a leader
+  lease: '1.5 s', // the demo kills leaders, and the default waits 4 s
   cadre: 'fleet',
   agents: [
     worker('stock', 'Reserves the goods'),

@@ -139,6 +139,7 @@ const undoable = (name, description) =>
   });
 
 module.exports = defineTeam({
+  lease: '1.5 s', // the demo kills the leader, and the default waits 4 s
   agents: [
     planner,
     assigner,

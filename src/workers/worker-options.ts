@@ -75,7 +75,7 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
    * default is always `server`, because an elected leader would also decide for tasks of other versions.
    */
   readonly leadership?: Leadership;
-  /** Time in ms after which a lost leader can be replaced. Default: 1,500. Maximum: 10 minutes. */
+  /** Time in ms after which a lost leader can be replaced. Default: 4,000. From 1,500 to 10 minutes. */
   readonly lease?: number;
   /** Roles of this worker: candidate for leader, workflows, agents. Default: all three. */
   readonly roles?: readonly Role[];

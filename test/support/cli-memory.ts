@@ -18,6 +18,7 @@ const make = (name, act, more = {}) =>
   defineAgent({ name, description: 'the agent ' + name, input: anything, output: anything, act, ...more });
 module.exports = defineTeam({
   leadership: 'elected',
+  lease: '1.5 s',
   agents: [
     make('scout', ({ facts }, context) => {
       for (const fact of facts) context.knowledge.set('facts').add(fact);

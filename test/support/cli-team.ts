@@ -16,7 +16,7 @@ export interface LedgerLine {
 export interface TeamLimits {
   /** Default 1 s. */
   readonly heartbeatTimeout?: string;
-  /** Lease of the leader. Default 1.5 s. */
+  /** Lease of the leader. Default: the team holds no election. */
   readonly lease?: string;
 }
 

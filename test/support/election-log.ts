@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Client } from '@temporalio/client';
+import { Client } from '@temporalio/client';
 import { tsToMs } from '@temporalio/common/lib/time';
 import { temporal } from '@temporalio/proto';
 import { readFacts } from '../../src/client/event-log/history-reader';
@@ -92,6 +92,12 @@ export function expectOneHolderATerm(terms: readonly LoggedTerm[]): void {
     // If an election was ended by hand, its open term is over when the next election starts.
     if (before.run === terms[index]?.run) expect(before.ended).toBeLessThanOrEqual(taken);
   }
+}
+
+/** Checks that no payload of the election is encrypted, so that a worker with a wrong key cannot block it. */
+export async function expectReadableWithoutKey(client: Client, cadre: string): Promise<void> {
+  const withoutKey = new Client({ connection: client.connection, namespace: client.options.namespace });
+  expect(await termsOf(withoutKey, cadre)).toEqual(await termsOf(client, cadre));
 }
 
 /**

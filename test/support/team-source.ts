@@ -5,6 +5,8 @@ import { ROOT } from './cli';
 export interface TeamSettings {
   /** Time in ms after which an election sleeps. Default: that of the product. */
   readonly idleTime?: number;
+  /** In ms. Default: that of the product. */
+  readonly lease?: number;
   readonly encryptionKeys?: string;
 }
 
@@ -113,14 +115,14 @@ const { NativeConnection } = require(${JSON.stringify(join(ROOT, 'node_modules',
 const { CadreWorker } = require(${JSON.stringify(join(ROOT, 'dist', 'workers', 'index.js'))});
 const { FileArtifactStore } = require(${JSON.stringify(join(ROOT, 'dist', 'storage', 'artifact-store.js'))});
 const { installRuntime } = require(${JSON.stringify(join(ROOT, 'dist', 'workers', 'runtime.js'))});
-const { agents, tasks, encryptionKeys } = require(${JSON.stringify(config)});
+const { agents, tasks, lease, encryptionKeys } = require(${JSON.stringify(config)});
 void (async () => {
   installRuntime('ERROR');
   const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
   const artifacts = new FileArtifactStore(${JSON.stringify(artifacts)});
   const options = JSON.parse(process.argv[2]);
   if (options.onTerm) options.onTerm = (term, leads) => console.log('onTerm', term, leads);
-  const worker = await CadreWorker.create({ connection, artifacts, agents, tasks, encryptionKeys, ...options });
+  const worker = await CadreWorker.create({ connection, artifacts, agents, tasks, lease, encryptionKeys, ...options });
   process.once('SIGTERM', () => worker.shutdown());
   console.log('worker ready');
   await worker.run();

@@ -34,8 +34,8 @@ export interface CadreConfig extends TemporalExtensions {
    */
   leadership?: Leadership;
   /**
-   * Time after which a lost leader is replaced, if leaders are elected. A longer lease needs fewer heartbeats
-   * but delays the replacement. Default 1.5 s; up to 10 minutes.
+   * Time after which a lost leader is replaced, if leaders are elected. Default 4 s; from 1.5 s to 10 minutes.
+   * With 1.5 s, the replacement is up to 2.5 s faster, but the leader sends nine times as many billed heartbeats.
    */
   lease?: Duration;
   /** Called when a task starts to wait for a person. It is retried, and the task does not wait for it. */

@@ -17,24 +17,29 @@ import type { Resume } from '../task/resume-input';
 import { omitUndefined } from '../values/omit-undefined';
 
 /** Default lease, in ms. A leader that does not renew its lease in this time loses the leadership. */
-export const LEASE_DURATION = 1500;
+export const DEFAULT_LEASE = 4000;
 /** The shortest and the longest lease, in ms. */
-const LEASE_RANGE = [LEASE_DURATION, 10 * 60_000] as const;
-const RENEWALS_PER_LEASE = 5;
-/** Interval for renewing the default lease, in ms. */
-export const LEASE_RENEWAL_INTERVAL = renewalInterval(LEASE_DURATION);
-
-/** Returns the interval for renewing a lease of `lease` ms, in ms. */
-export function renewalInterval(lease: number): number {
-  return lease / RENEWALS_PER_LEASE;
-}
+const LEASE_RANGE = [1500, 10 * 60_000] as const;
+/** Time in ms before a leader repeats a renewal or an announcement that has failed. */
+export const LEASE_RETRY_INTERVAL = 300;
+/** Time in ms by which a renewal may be late with any lease. */
+const RENEWAL_MARGIN = 1200;
+/** Interval in ms at which renewals cost fewer than 25 actions per minute. */
+const CHEAP_RENEWAL_INTERVAL = 2700;
+const RENEWALS_PER_LONG_LEASE = 5;
 
 /**
- * Returns the number of heartbeats that a leader sends in 30 days. They are the renewals and the SDK's
- * own heartbeats, which the SDK sends after 0.8 of the timeout.
+ * Returns the interval for renewing a lease of `lease` ms, in ms. A short lease is renewed as late as its margin allows.
+ * A longer one gets a wider margin, so that its leader survives longer stalls.
  */
-export function heartbeatsPerMonth(lease = LEASE_DURATION): number {
-  return Math.round(30 * 24 * 60 * 60 * 1000 * (1 / renewalInterval(lease) + 1 / (0.8 * lease)));
+export function renewalInterval(lease: number): number {
+  const longInterval = Math.max(CHEAP_RENEWAL_INTERVAL, lease / RENEWALS_PER_LONG_LEASE);
+  return Math.min(lease - RENEWAL_MARGIN, longInterval);
+}
+
+/** Returns the number of heartbeats that a leader sends in 30 days. */
+export function heartbeatsPerMonth(lease = DEFAULT_LEASE): number {
+  return Math.round((30 * 24 * 60 * 60 * 1000) / renewalInterval(lease));
 }
 
 /** Heartbeat timeout of a decision on the leader's queue, in ms. It does not depend on the lease. */
@@ -96,7 +101,7 @@ export interface ElectionState {
   readonly term: number;
   /** Absent while the term has no leader. */
   readonly leader?: { readonly identity: string; readonly since: number };
-  /** Lease of the next terms, in ms. Default {@link LEASE_DURATION}. */
+  /** Lease of the next terms, in ms. Default {@link DEFAULT_LEASE}. */
   readonly lease?: number;
   /** Number of consecutive terms that failed within a second. */
   readonly quickFailures: number;

@@ -21,8 +21,8 @@ import {
   type Announcement,
   type HigherTerm,
   IDLE,
-  LEASE_DURATION,
-  LEASE_RENEWAL_INTERVAL,
+  DEFAULT_LEASE,
+  LEASE_RETRY_INTERVAL,
   renewalInterval,
 } from '../../core/election/election';
 import type { Envelope } from '../../core/attempt/envelope';
@@ -46,7 +46,7 @@ export interface CandidateOptions {
   readonly identity: string;
   /** Activated while this worker is the leader. */
   readonly poller: LeaderQueuePoller;
-  /** Requested lease for the next terms, in ms. Default: {@link LEASE_DURATION}. */
+  /** Requested lease for the next terms, in ms. Default: {@link DEFAULT_LEASE}. */
   readonly lease?: number | undefined;
   /** Called when this worker starts or stops being the leader of a term. */
   readonly onTerm?: ((term: number, change: TermChange) => void) | undefined;
@@ -130,11 +130,12 @@ export class Candidate {
    */
   private async lead(term: number): Promise<typeof IDLE | undefined> {
     const { info, log } = Context.current();
-    const duration = info.heartbeatTimeoutMs ?? LEASE_DURATION;
+    const duration = info.heartbeatTimeoutMs ?? DEFAULT_LEASE;
     const lease = new Lease({
       renew: (timeout) => this.renew(info.taskToken, timeout),
       duration,
       interval: renewalInterval(duration),
+      retryInterval: LEASE_RETRY_INTERVAL,
     });
     let end: LeadEnd | undefined;
     this.leading = true;
@@ -228,7 +229,7 @@ export class Candidate {
         await client.workflow.getHandle(electionId(cadre)).signal(ANNOUNCE_SIGNAL, announcement);
         return;
       } catch {
-        await delay(LEASE_RENEWAL_INTERVAL);
+        await delay(LEASE_RETRY_INTERVAL);
       }
     }
   }

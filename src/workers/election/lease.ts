@@ -15,8 +15,10 @@ export interface LeaseOptions {
   readonly renew: (timeout: number) => Promise<Renewal>;
   /** Duration of the lease in ms, counted from when a renewal is sent. */
   readonly duration: number;
-  /** Time between renewals, in ms. */
+  /** Time from the sending of a successful renewal to the next renewal, in ms. */
   readonly interval: number;
+  /** Time between attempts while a renewal is overdue, in ms. */
+  readonly retryInterval: number;
   /** A monotonic clock, in ms. */
   readonly now?: () => number;
 }
@@ -54,9 +56,8 @@ export class Lease {
    * answer, because a paused process may receive the term long after the server granted it.
    */
   async begin(): Promise<void> {
-    const { duration, interval } = this.options;
-    await this.renewWithin(duration);
-    if (!this.over) this.timer = setInterval(() => void this.renew(), interval);
+    await this.renewWithin(this.options.duration);
+    if (this.timer === undefined) this.renewAfter(this.options.retryInterval);
   }
 
   /** True until the last renewal expires. */
@@ -67,7 +68,13 @@ export class Lease {
   /** Stops renewing the lease. It then expires on the server. */
   release(): void {
     this.over = true;
-    clearInterval(this.timer);
+    clearTimeout(this.timer);
+  }
+
+  /** Replaces the pending timer. */
+  private renewAfter(delay: number): void {
+    clearTimeout(this.timer);
+    if (!this.over) this.timer = setTimeout(() => void this.renew(), Math.max(0, delay));
   }
 
   private async renew(): Promise<void> {
@@ -76,6 +83,7 @@ export class Lease {
       void this.end('lost');
       return;
     }
+    this.renewAfter(this.options.retryInterval);
     if (this.renewing) return;
     this.renewing = true;
     await this.renewWithin(this.renewedAt + this.options.duration - this.now());
@@ -86,8 +94,10 @@ export class Lease {
     const sentAt = this.now();
     try {
       const renewal = await this.options.renew(timeout);
-      if (renewal === 'held') this.renewedAt = sentAt;
-      else void this.end(renewal === 'gone' ? 'lost' : 'handOver');
+      if (renewal === 'held') {
+        this.renewedAt = sentAt;
+        this.renewAfter(sentAt + this.options.interval - this.now());
+      } else void this.end(renewal === 'gone' ? 'lost' : 'handOver');
     } catch {
       // The next renewal tries again while the lease is held.
     }

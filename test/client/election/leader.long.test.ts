@@ -12,7 +12,7 @@ import type { LeaderReport } from '../../../src/client/election/leader';
 import {
   type Announcement,
   type ElectionState,
-  LEASE_RENEWAL_INTERVAL,
+  LEASE_RETRY_INTERVAL,
   type Resignation,
 } from '../../../src/core/election/election';
 import type { Envelope } from '../../../src/core/attempt/envelope';
@@ -103,7 +103,7 @@ function stand(cadre: string, identity: string, lead: Lead): Promise<() => Promi
 /** Holds the term until it must end, without registering with the election. */
 const holdTerm: Lead = async () => {
   const { cancelled } = Context.current();
-  const renewing = setInterval(() => heartbeat(), LEASE_RENEWAL_INTERVAL);
+  const renewing = setInterval(() => heartbeat(), LEASE_RETRY_INTERVAL);
   try {
     await cancelled;
   } finally {
@@ -204,7 +204,7 @@ describe('the leader', () => {
     await hostElection(cadre);
     const { term } = await leads(client, 'silent');
     await until(
-      async () => Number((await client.leader.read()).candidates[0]?.age) > 2 * LEASE_RENEWAL_INTERVAL,
+      async () => Number((await client.leader.read()).candidates[0]?.age) > 2 * LEASE_RETRY_INTERVAL,
     );
     expect(await client.leader.read()).toMatchObject({ term, leader: { identity: 'silent' } });
     await until(async () => (await client.leader.read()).past[0]?.term === term);

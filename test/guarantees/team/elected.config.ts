@@ -1,5 +1,5 @@
-/** The same team with an election. */
+/** The same team with an election. The shortest lease lets a killed leader be replaced soon. */
 import { defineTeam } from 'cadre';
 import { options } from './options';
 
-export default defineTeam({ ...options, leadership: 'elected' });
+export default defineTeam({ ...options, leadership: 'elected', lease: '1.5 s' });

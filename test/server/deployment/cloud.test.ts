@@ -58,8 +58,8 @@ test('a worker in your own process uses the configured namespace', async () => {
 });
 
 test.each<[string, Partial<CadreWorkerOptions>, string[]]>([
-  ['a.b.tmprl.cloud:7233', {}, ['$540']],
-  ['a.b.api.temporal.io:7233', { lease: 10_000 }, ['$81']],
+  ['a.b.tmprl.cloud:7233', {}, ['$48']],
+  ['a.b.api.temporal.io:7233', { lease: 1500 }, ['$432']],
   ['a.b.tmprl.cloud:7233', { leadership: 'server' }, []],
   ['a.b.tmprl.cloud:7233', { roles: ['agents'] }, []],
   ['localhost:7233', {}, []],

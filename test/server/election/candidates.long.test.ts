@@ -8,7 +8,7 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import type { AgentContext } from '../../../src/activities/agent-context';
 import { createLeaderActivities } from '../../../src/activities/election';
 import { CadreClient } from '../../../src/assembly/cadre-client';
-import { LEASE_DURATION, PAST_TERMS } from '../../../src/core/election/election';
+import { DEFAULT_LEASE, PAST_TERMS } from '../../../src/core/election/election';
 import { electionId, leaderQueue } from '../../../src/core/naming/names';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
@@ -77,7 +77,7 @@ test('a process that exits when it becomes leader blocks each of its terms for o
   try {
     for (const { how, taken = 0, ended: end = 0 } of await ended(cadre, rounds(2, 3))) {
       expect(how).toBe('lostHeartbeat');
-      expect(end - taken).toBeGreaterThan(0.9 * LEASE_DURATION);
+      expect(end - taken).toBeGreaterThan(0.9 * DEFAULT_LEASE);
     }
   } finally {
     over.abort();

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type LeaderReport, readLeader } from '../../../src/client/election/leader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { LEASE_DURATION, LEASE_RENEWAL_INTERVAL } from '../../../src/core/election/election';
+import { LEASE_RETRY_INTERVAL } from '../../../src/core/election/election';
 import { electionId } from '../../../src/core/naming/names';
 import { leaderQuery } from '../../../src/workflows/messages';
 import { step } from '../../support/agents';
@@ -14,11 +14,12 @@ import { type Act, TeamProcesses } from '../../support/team-processes';
 
 /** Factor by which everything may take longer on a busy machine. */
 const SLACK = 5;
+const LEASE = 1500;
 
 let team: TeamProcesses;
 
 beforeAll(async () => {
-  team = await TeamProcesses.start();
+  team = await TeamProcesses.start({ lease: LEASE });
 });
 
 afterEach(() => team.stopWorkers());
@@ -148,14 +149,12 @@ describe('a leader that is disconnected', () => {
       const since = Date.now();
       proxy.set(mode);
       const second = await team.leader(cadre, first.term);
-      expect(Date.now() - since).toBeLessThan(SLACK * 2 * LEASE_DURATION);
+      expect(Date.now() - since).toBeLessThan(SLACK * 2 * LEASE);
       const aborted = (): Act | undefined =>
         team.acts('planner', cadre).find(({ what }) => what === 'aborted');
       await until(() => aborted() !== undefined);
       expect(aborted()?.pid).toBe(far.pid);
-      expect(Number(aborted()?.at) - since).toBeLessThan(
-        SLACK * (LEASE_DURATION + 2 * LEASE_RENEWAL_INTERVAL),
-      );
+      expect(Number(aborted()?.at) - since).toBeLessThan(SLACK * (LEASE + 2 * LEASE_RETRY_INTERVAL));
       team.release('planner', cadre);
       await task.result();
       expect(team.acts('planner', cadre).at(-1)).toMatchObject({ what: 'ended', term: second.term });
@@ -245,12 +244,12 @@ describe('an undisturbed leader', () => {
     // The query is answered only when the events of the registration are in the history.
     expect(await temporal.workflow.getHandle(electionId(cadre)).query(leaderQuery)).toMatchObject({ term });
     const before = await length();
-    const end = Date.now() + rounds(1, 3) * LEASE_DURATION;
+    const end = Date.now() + rounds(1, 3) * LEASE;
     for (let task = 0; Date.now() < end; task += 1) {
       await (await team.task(cadre, `${cadre}-${task}`, 'take 2 steps')).result();
     }
     // The test checks that nothing happens during this time.
-    await delay(LEASE_DURATION);
+    await delay(LEASE);
     expect(await length()).toBe(before);
     expect((await team.election(cadre))?.term).toBe(term);
   });

@@ -10,7 +10,7 @@ import { TeamProcesses, logOf } from '../../support/team-processes';
 let team: TeamProcesses;
 
 beforeAll(async () => {
-  team = await TeamProcesses.start();
+  team = await TeamProcesses.start({ lease: 1500 });
 });
 
 afterEach(() => team.stopWorkers());

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { IDLE_TIME } from '../../../src/core/election/election';
+import { DEFAULT_LEASE, IDLE_TIME } from '../../../src/core/election/election';
 import { isRecord } from '../../../src/core/values/json';
 import { LEADER_WORK } from '../../../src/core/naming/names';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
@@ -42,7 +42,7 @@ class Victim {
   /** Causes a fault for a while. Resolves when the worker works again. */
   async suffer(): Promise<void> {
     const fault = random.oneOf(['kill', 'pause', 'cut', 'blackhole'] as const);
-    const duration = random.between(200, 3000);
+    const duration = random.between(200, 1.5 * DEFAULT_LEASE);
     if (fault === 'kill') {
       this.process.kill('SIGKILL');
       this.process = await team.worker(CADRE, this.proxy.address);

@@ -49,6 +49,7 @@ const writer = modelAgent({ name: 'writer', description: 'Writes', instructions:
 
 export const TEAM = defineTeam({
   leadership: 'elected',
+  lease: '1.5 s',
   budget: { tokens: 1_000_000 },
   agents: [research, analysis, book, search, broken, desk, writer],
   tasks: [

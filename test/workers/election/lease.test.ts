@@ -15,6 +15,7 @@ class Bench {
     },
     duration: DURATION,
     interval: 1,
+    retryInterval: 1,
     now: () => this.now,
   });
 
