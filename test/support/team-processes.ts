@@ -107,7 +107,7 @@ export class TeamProcesses {
   }
 
   /** Starts a task that needs no leader agent. */
-  async definedTask(cadre: string, id: string): Promise<TaskHandle> {
+  async definedTask(cadre: string, id: string): Promise<TaskHandle<unknown>> {
     return (await this.client(cadre)).start('fence', id, { id });
   }
 

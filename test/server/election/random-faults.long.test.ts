@@ -12,7 +12,7 @@ import { SOAK, rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import { TcpProxy } from '../../support/tcp-proxy';
 import { TeamProcesses, logOf } from '../../support/team-processes';
-import { key } from '../extensions/stage';
+import { key as makeKey } from '../extensions/stage';
 
 const CADRE = 'faults';
 const DURATION = rounds(5000, 20_000);
@@ -75,8 +75,8 @@ async function harm(until: number): Promise<void> {
 }
 
 /** Starts pairs of a goal and a task that needs no leader agent. `longestPause`: in ms, between two pairs. */
-async function startTasks(until: number, longestPause: number): Promise<TaskHandle[]> {
-  const tasks: TaskHandle[] = [];
+async function startTasks(until: number, longestPause: number): Promise<TaskHandle<unknown>[]> {
+  const tasks: TaskHandle<unknown>[] = [];
   while (Date.now() < until) {
     tasks.push(await team.task(CADRE, `task-${tasks.length}`, `take ${1 + (tasks.length % 3)} steps`));
     tasks.push(await team.definedTask(CADRE, `task-${tasks.length}`));
@@ -104,7 +104,10 @@ function isLeaderWork(activity: string): boolean {
 }
 
 /** Checks that each accepted result of a leader was started before the server granted a later term. */
-async function expectBegunInItsTerm({ id }: TaskHandle, terms: readonly LoggedTerm[]): Promise<void> {
+async function expectBegunInItsTerm(
+  { id }: TaskHandle<unknown>,
+  terms: readonly LoggedTerm[],
+): Promise<void> {
   const { temporal } = await team.client(CADRE);
   const begun = new Map<number, number>();
   const leaders = new Set<number>();
@@ -119,7 +122,7 @@ async function expectBegunInItsTerm({ id }: TaskHandle, terms: readonly LoggedTe
 }
 
 /** Checks that no task was planned in a lower term than one that a leader had taken before the task began. */
-async function expectLatestTerm(task: TaskHandle, terms: readonly LoggedTerm[]): Promise<void> {
+async function expectLatestTerm(task: TaskHandle<unknown>, terms: readonly LoggedTerm[]): Promise<void> {
   const log = await logOf(task);
   const began = log[0]?.time ?? Number.NaN;
   const latest = terms.findLast(({ taken = Infinity }) => taken < began);
@@ -147,7 +150,7 @@ test.each([
   { election: 'stays awake', keys: {}, idleTime: IDLE_TIME, duration: DURATION, longestPause: 400 },
   {
     election: 'often sleeps, in a team with a key',
-    keys: { encryptionKeys: key('one', 1) },
+    keys: { encryptionKeys: makeKey('one', 1) },
     idleTime: SHORT_IDLE_TIME,
     duration: 4 * DURATION,
     longestPause: 4 * SHORT_IDLE_TIME,
