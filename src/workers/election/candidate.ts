@@ -12,7 +12,7 @@
  * 5. A leader without decisions gives its term back, and the election sleeps. That worker stays a candidate.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { Context, type Info, heartbeat } from '@temporalio/activity';
+import { Context, type Info } from '@temporalio/activity';
 import { type Client, isGrpcServiceError } from '@temporalio/client';
 import { type NativeConnection, Worker } from '@temporalio/worker';
 import { GRPC_STATUS } from '../../client/connection/grpc-status';
@@ -21,8 +21,8 @@ import {
   type Announcement,
   type HigherTerm,
   IDLE,
-  LEASE_DURATION,
-  LEASE_RENEWAL_INTERVAL,
+  DEFAULT_LEASE,
+  LEASE_RETRY_INTERVAL,
   renewalInterval,
 } from '../../core/election/election';
 import type { Envelope } from '../../core/attempt/envelope';
@@ -30,6 +30,7 @@ import { toApplicationFailure } from '../../core/errors/failure-info';
 import { CadreError } from '../../core/errors/failures';
 import { ANNOUNCE_SIGNAL, LEAD_ACTIVITY, candidatesQueue, electionId } from '../../core/naming/names';
 import { IdleWatch, countWaitingDecisions } from './idle-watch';
+import { REPORT_TIME_LIMIT, leadAndReport } from './lead-and-report';
 import type { LeaderQueuePoller } from './leader-worker';
 import { stopWorker } from '../stop-worker';
 import { Lease, type LeaseEnd, type Renewal } from './lease';
@@ -45,7 +46,7 @@ export interface CandidateOptions {
   readonly identity: string;
   /** Activated while this worker is the leader. */
   readonly poller: LeaderQueuePoller;
-  /** Requested lease for the next terms, in ms. Default: {@link LEASE_DURATION}. */
+  /** Requested lease for the next terms, in ms. Default: {@link DEFAULT_LEASE}. */
   readonly lease?: number | undefined;
   /** Called when this worker starts or stops being the leader of a term. */
   readonly onTerm?: ((term: number, change: TermChange) => void) | undefined;
@@ -114,10 +115,12 @@ export class Candidate {
       namespace,
       identity,
       taskQueue: candidatesQueue(cadre),
-      activities: { [LEAD_ACTIVITY]: (envelope: Envelope) => this.lead(envelope.term) },
+      activities: {
+        [LEAD_ACTIVITY]: ({ term }: Envelope) => leadAndReport(this.options, () => this.lead(term)),
+      },
       maxConcurrentActivityTaskExecutions: 1,
       // Time to hand a term over. If it takes longer, the term is lost and the next one starts anyway.
-      shutdownGraceTime: LEASE_DURATION,
+      shutdownGraceTime: REPORT_TIME_LIMIT,
     });
   }
 
@@ -127,11 +130,12 @@ export class Candidate {
    */
   private async lead(term: number): Promise<typeof IDLE | undefined> {
     const { info, log } = Context.current();
-    const duration = info.heartbeatTimeoutMs ?? LEASE_DURATION;
+    const duration = info.heartbeatTimeoutMs ?? DEFAULT_LEASE;
     const lease = new Lease({
       renew: (timeout) => this.renew(info.taskToken, timeout),
       duration,
       interval: renewalInterval(duration),
+      retryInterval: LEASE_RETRY_INTERVAL,
     });
     let end: LeadEnd | undefined;
     this.leading = true;
@@ -160,7 +164,7 @@ export class Candidate {
       giveBack = (higher) => reject(termTooLow(`A task has seen the higher term ${higher}`, higher));
     });
     const idleWatch = new IdleWatch(this.options);
-    // Each decision checks the lease at its start and at its end, also a local one.
+    // Each decision checks the lease at its start and at its end.
     const held = (): boolean => {
       idleWatch.noteDecision();
       return lease.held();
@@ -198,8 +202,6 @@ export class Candidate {
   /** Renews the lease. The SDK's own heartbeats do not report whether they arrived. */
   private async renew(taskToken: Uint8Array, timeout: number): Promise<Renewal> {
     const { client, namespace, identity } = this.options;
-    // The SDK cancels an activity that has not called this for long.
-    heartbeat();
     try {
       const { cancelRequested } = await client.withDeadline(Date.now() + timeout, () =>
         client.workflowService.recordActivityTaskHeartbeat({ namespace, taskToken, identity }),
@@ -227,7 +229,7 @@ export class Candidate {
         await client.workflow.getHandle(electionId(cadre)).signal(ANNOUNCE_SIGNAL, announcement);
         return;
       } catch {
-        await delay(LEASE_RENEWAL_INTERVAL);
+        await delay(LEASE_RETRY_INTERVAL);
       }
     }
   }

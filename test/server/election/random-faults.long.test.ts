@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readFacts } from '../../../src/client/event-log/history-reader';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
-import { IDLE_TIME } from '../../../src/core/election/election';
+import { DEFAULT_LEASE, IDLE_TIME } from '../../../src/core/election/election';
 import { isRecord } from '../../../src/core/values/json';
 import { LEADER_WORK } from '../../../src/core/naming/names';
 import type { LoggedTaskEvent } from '../../../src/core/event-log/projection';
@@ -12,6 +12,7 @@ import { SOAK, rounds } from '../../support/size';
 import { Random } from '../../support/random';
 import { TcpProxy } from '../../support/tcp-proxy';
 import { TeamProcesses, logOf } from '../../support/team-processes';
+import { key as makeKey } from '../extensions/stage';
 
 const CADRE = 'faults';
 const DURATION = rounds(5000, 20_000);
@@ -41,7 +42,7 @@ class Victim {
   /** Causes a fault for a while. Resolves when the worker works again. */
   async suffer(): Promise<void> {
     const fault = random.oneOf(['kill', 'pause', 'cut', 'blackhole'] as const);
-    const duration = random.between(200, 3000);
+    const duration = random.between(200, 1.5 * DEFAULT_LEASE);
     if (fault === 'kill') {
       this.process.kill('SIGKILL');
       this.process = await team.worker(CADRE, this.proxy.address);
@@ -73,11 +74,12 @@ async function harm(until: number): Promise<void> {
   );
 }
 
-/** `longestPause`: in ms, between two tasks. */
-async function startTasks(until: number, longestPause: number): Promise<TaskHandle[]> {
-  const tasks: TaskHandle[] = [];
+/** Starts pairs of a goal and a task that needs no leader agent. `longestPause`: in ms, between two pairs. */
+async function startTasks(until: number, longestPause: number): Promise<TaskHandle<unknown>[]> {
+  const tasks: TaskHandle<unknown>[] = [];
   while (Date.now() < until) {
-    tasks.push(await team.task(CADRE, `task-${tasks.length}`, `take ${tasks.length % 4 || 1} steps`));
+    tasks.push(await team.task(CADRE, `task-${tasks.length}`, `take ${1 + (tasks.length % 3)} steps`));
+    tasks.push(await team.definedTask(CADRE, `task-${tasks.length}`));
     await delay(random.between(0, longestPause));
   }
   return tasks;
@@ -102,7 +104,10 @@ function isLeaderWork(activity: string): boolean {
 }
 
 /** Checks that each accepted result of a leader was started before the server granted a later term. */
-async function expectBegunInItsTerm({ id }: TaskHandle, terms: readonly LoggedTerm[]): Promise<void> {
+async function expectBegunInItsTerm(
+  { id }: TaskHandle<unknown>,
+  terms: readonly LoggedTerm[],
+): Promise<void> {
   const { temporal } = await team.client(CADRE);
   const begun = new Map<number, number>();
   const leaders = new Set<number>();
@@ -114,6 +119,15 @@ async function expectBegunInItsTerm({ id }: TaskHandle, terms: readonly LoggedTe
     const later = terms.find((other) => other.term > term && other.taken !== undefined);
     expect(begun.get(fact.scheduledEventId)).toBeLessThanOrEqual(later?.taken ?? Number.POSITIVE_INFINITY);
   }
+}
+
+/** Checks that no task was planned in a lower term than one that a leader had taken before the task began. */
+async function expectLatestTerm(task: TaskHandle<unknown>, terms: readonly LoggedTerm[]): Promise<void> {
+  const log = await logOf(task);
+  const began = log[0]?.time ?? Number.NaN;
+  const latest = terms.findLast(({ taken = Infinity }) => taken < began);
+  const planned = log.find((event) => event.type === 'planned');
+  expect(planned?.term).toBeGreaterThanOrEqual(latest?.term ?? Number.NaN);
 }
 
 /** Checks that no attempt of a step started twice, and that each step has one idempotency key. */
@@ -133,17 +147,18 @@ function expectOneEffect(): void {
 const SHORT_IDLE_TIME = 200;
 
 test.each([
-  { election: 'stays awake', idleTime: IDLE_TIME, duration: DURATION, longestPause: 400 },
+  { election: 'stays awake', keys: {}, idleTime: IDLE_TIME, duration: DURATION, longestPause: 400 },
   {
-    election: 'often sleeps',
+    election: 'often sleeps, in a team with a key',
+    keys: { encryptionKeys: makeKey('one', 1) },
     idleTime: SHORT_IDLE_TIME,
     duration: 4 * DURATION,
     longestPause: 4 * SHORT_IDLE_TIME,
   },
 ])(
   `with any faults of the workers and an election that $election, every task completes, with increasing terms (CADRE_TEST_SEED=${seed})`,
-  async ({ idleTime, duration, longestPause }) => {
-    team = await TeamProcesses.start({ idleTime });
+  async ({ keys, idleTime, duration, longestPause }) => {
+    team = await TeamProcesses.start({ idleTime, ...keys });
     victims.push(...(await Promise.all(Array.from({ length: WORKERS }, () => Victim.start()))));
     await (idleTime === IDLE_TIME ? team.leader(CADRE) : team.sleeps(CADRE));
     const until = Date.now() + duration;
@@ -155,6 +170,7 @@ test.each([
     for (const task of tasks) {
       expectForward(await logOf(task));
       await expectBegunInItsTerm(task, terms);
+      await expectLatestTerm(task, terms);
     }
     expectOneEffect();
   },
