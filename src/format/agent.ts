@@ -141,7 +141,7 @@ export function entryRows(type: CrdtName, entry: EntryStatus): [string, string, 
     return [[counterShare(entry), formatBy(entry), stamp(entry.at)]];
   }
   if (type === 'gSet' || type === 'orSet') {
-    const writers = [...new Set([entry.by, ...entry.conflicts.map(({ by }) => by)])];
+    const writers = [...new Set([entry, ...entry.conflicts].map(formatBy))];
     return [[text(entry.value), writers.join(', '), stamp(entry.at)]];
   }
   const also = keepsAll(type) ? ' (concurrent)' : ' (concurrent, did not win)';
@@ -163,8 +163,9 @@ function counterShare({ value }: EntryStatus): string {
 }
 
 /** Returns the writer of a value. Adds the term if a leader wrote it. */
-export function formatBy({ by, term }: Written): string {
-  return term === undefined ? plain(by) : `${plain(by)} (term ${term})`;
+export function formatBy({ by, isAuthorUnknown, term }: Written): string {
+  const name = isAuthorUnknown ? 'unknown agent' : plain(by);
+  return term === undefined ? name : `${name} (term ${term})`;
 }
 
 /** Returns the entry that was written last, or undefined if there is none. */

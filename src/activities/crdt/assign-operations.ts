@@ -3,7 +3,7 @@
  * replaces an earlier one. So operations that depend on each other go to the last agent that has made one of them.
  */
 import { isLastWrite } from '../../core/crdt/last-writes';
-import { type Operation, keepsConcurrent } from '../../core/crdt/replica';
+import { type Operation, keepsConcurrent, withAuthor } from '../../core/crdt/replica';
 import { addressOf } from '../../core/crdt/reversal';
 import { type StepOperations, resolveSteps } from '../../core/crdt/step-operations';
 
@@ -42,8 +42,13 @@ export function assignOperations(
 }
 
 function group(steps: readonly AgentStep[], keepsOrder: boolean): Grouped[] {
-  return resolveSteps(steps).flatMap(({ agent, operations }) =>
-    operations.map((operation) => ({ agent, operation, group: groupOf(operation, keepsOrder) })),
+  return resolveSteps(steps).flatMap(({ agent, isSaved, operations }) =>
+    operations.map((operation) => ({
+      agent,
+      // The step of a saved value that is written again does not name its own agent.
+      operation: isSaved ? operation : withAuthor(operation, agent),
+      group: groupOf(operation, keepsOrder),
+    })),
   );
 }
 

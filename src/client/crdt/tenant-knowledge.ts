@@ -46,7 +46,7 @@ export class TenantKnowledge {
     const { replica, version } = await this.store.read();
     return {
       tenant: this.tenant,
-      crdts: listCrdts(replica.knowledge),
+      crdts: listCrdts(replica.knowledge, () => false),
       size: measureKnowledge(replica.knowledge, TENANT_MAXIMUM_BYTES),
       ...omitUndefined({ deletedAt: version.deletedAt }),
     };

@@ -1,7 +1,7 @@
-import { type Knowledge, type Place, entriesAt, join, noKnowledge } from './knowledge';
+import { type Knowledge, type Place, entriesAt, join, noKnowledge, repeatWrite } from './knowledge';
 import { places } from './knowledge-json';
 import type { ReplicaState } from './replica';
-import { type Entries, inOrder, valueOf } from './sibling';
+import { type Entries, inOrder } from './sibling';
 import { CRDT_TYPES } from './types';
 
 /**
@@ -26,9 +26,8 @@ function* copyEntries(place: Place, entries: Entries, into: ReplicaState, now: n
   for (const [key, siblings] of inOrder(entries)) {
     if (into.entries(place).has(key)) continue;
     for (const sibling of siblings) {
-      const [, , ms, logical, , term] = sibling;
-      const write = { key, value: valueOf(sibling), ...(term !== undefined && { term }) };
-      yield into.write(place, { write, replaces: [] }, now, [ms, logical]);
+      const [, , ms, logical] = sibling;
+      yield into.write(place, { write: repeatWrite(key, sibling), replaces: [] }, now, [ms, logical]);
     }
   }
 }

@@ -28,7 +28,12 @@ export interface Writing {
 /** The changes that an operation makes to entries. */
 export interface EntryChange {
   /** The new value. Absent if the operation only removes. */
-  readonly write?: { readonly key: string; readonly value: Json; readonly term?: number };
+  readonly write?: {
+    readonly key: string;
+    readonly value: Json;
+    readonly term?: number | undefined;
+    readonly author?: string | undefined;
+  };
   /** The siblings that the operation replaces or removes, by key. */
   readonly replaces: Iterable<readonly [key: string, siblings: readonly Sibling[]]>;
 }

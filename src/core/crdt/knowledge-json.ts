@@ -114,7 +114,7 @@ function decodeEntries(json: unknown, type: CrdtName, { context, reach }: Knowle
 function decodeSiblings(json: unknown, context: CausalContext, what: string): readonly Sibling[] {
   if (!Array.isArray(json)) throw invalid(what, 'a list', json);
   const siblings = json.map((one: unknown) => {
-    if (!isSibling(one)) throw invalid(what, '[replica, counter, ms, logical, value, term?]', one);
+    if (!isSibling(one)) throw invalid(what, '[replica, counter, ms, logical, value, term?, author?]', one);
     if (!covers(context, one[0], one[1])) throw invalid(what, 'a write that the context contains', one);
     return one;
   });
@@ -125,15 +125,16 @@ function decodeSiblings(json: unknown, context: CausalContext, what: string): re
 }
 
 export function isSibling(json: unknown): json is Sibling {
-  if (!Array.isArray(json) || json.length < 5 || json.length > 6) return false;
-  const [replica, counter, ms, logical, value, term = 0] = json as unknown[];
+  if (!Array.isArray(json) || json.length < 5 || json.length > 7) return false;
+  const [replica, counter, ms, logical, value, term = 0, author = ''] = json as unknown[];
   return (
     typeof replica === 'string' &&
     isCounter(counter) &&
     isCount(ms, 0) &&
     isCount(logical, 0) &&
     isJson(value) &&
-    isCount(term, 0)
+    isCount(term, 0) &&
+    typeof author === 'string'
   );
 }
 

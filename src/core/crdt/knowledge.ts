@@ -51,6 +51,8 @@ export interface Knowledge {
   reach: 'keys' | 'all';
 }
 
+type Write = NonNullable<EntryChange['write']>;
+
 /** Siblings that a join added and removed. */
 export interface Changes {
   readonly added: Sibling[];
@@ -70,7 +72,7 @@ export function deltaOf(
   { type, name }: Place,
   { write, replaces }: EntryChange,
   dot: Dot,
-  [ms, logical]: HybridTime,
+  time: HybridTime,
 ): Knowledge {
   const delta = noKnowledge('keys');
   const entries = makeEntries(delta, { type, name });
@@ -79,13 +81,18 @@ export function deltaOf(
     entries.set(key, []);
     for (const sibling of siblings) addDot(delta.replaced, dotOf(sibling));
   }
-  if (write !== undefined) {
-    const { key, value, term } = write;
-    entries.set(key, [
-      term === undefined ? [...dot, ms, logical, value] : [...dot, ms, logical, value, term],
-    ]);
-  }
+  if (write !== undefined) entries.set(write.key, [toSibling(write, dot, time)]);
   return delta;
+}
+
+function toSibling({ value, term, author }: Write, dot: Dot, time: HybridTime): Sibling {
+  if (author !== undefined) return [...dot, ...time, value, term ?? 0, author];
+  return term === undefined ? [...dot, ...time, value] : [...dot, ...time, value, term];
+}
+
+/** Returns the write that puts the value of `sibling` under `key` again, with its term and its author. */
+export function repeatWrite(key: string, [, , , , value, term, author]: Sibling): Write {
+  return { key, value, term, author };
 }
 
 /**

@@ -55,6 +55,11 @@ export type Operation = Place &
      * @internal
      */
     readonly maxEntries?: number;
+    /**
+     * The agent that has made the change. The task's save adds it.
+     * @internal
+     */
+    readonly author?: string;
   };
 
 /** A replica as JSON. */
@@ -154,12 +159,13 @@ export class ReplicaState {
     maxEntries: number = operation.maxEntries ?? Infinity,
     isConcurrent: ((sibling: Sibling) => boolean) | undefined = selectConcurrent(operation),
   ): Knowledge | undefined {
-    const { type, name } = operation;
+    const { type, name, author } = operation;
     const dot = [this.id, nextCounter(this.context, this.id)] as const;
     const entries = entriesAt(this.knowledge, { type, name }) ?? NO_ENTRIES;
     const effect = typeOf(type).effect(entries, operation, { dot, maxEntries });
     if (effect === undefined) return undefined;
-    return this.write({ type, name }, isConcurrent ? keeping(effect, isConcurrent) : effect, now);
+    const signed = effect.write ? { ...effect, write: { ...effect.write, author } } : effect;
+    return this.write({ type, name }, isConcurrent ? keeping(signed, isConcurrent) : signed, now);
   }
 
   /**
@@ -230,6 +236,11 @@ function keeping(effect: EntryChange, stays: (sibling: Sibling) => boolean): Ent
   return { ...effect, replaces };
 }
 
+/** Adds the author to a write. Removals store nothing, and a counter stores one total per replica. */
+export function withAuthor(operation: Operation, author: string): Operation {
+  return 'remove' in operation || 'by' in operation ? operation : { ...operation, author };
+}
+
 export function isMaxEntries(value: unknown): value is number {
   return Number.isInteger(value) && (value as number) >= 1 && (value as number) <= MAX_ENTRIES_LIMIT;
 }
@@ -237,13 +248,14 @@ export function isMaxEntries(value: unknown): value is number {
 /** Returns `candidate` as an operation. Throws InputInvalid, which names the field. */
 export function checkOperation(candidate: unknown): Operation {
   if (!isRecord(candidate)) throw inputInvalid('an operation on knowledge', 'an object', candidate);
-  const { type, name, maxEntries } = candidate;
+  const { type, name, maxEntries, author = '' } = candidate;
   if (!isCrdtName(type)) throw inputInvalid('`type`', `one of ${CRDT_NAMES.join(', ')}`, type);
   if (typeof name !== 'string' || name.length > NAME_MAXIMUM_LENGTH) {
     throw inputInvalid('`name`', `a text of at most ${NAME_MAXIMUM_LENGTH} characters`, name);
   }
   if (maxEntries !== undefined && !isMaxEntries(maxEntries))
     throw inputInvalid('`maxEntries`', MAX_ENTRIES_EXPECTED, maxEntries);
+  if (typeof author !== 'string') throw inputInvalid('`author`', "an agent's name", author);
   const [problem] = typeOf(type).problems(candidate);
   if (problem === undefined) return candidate as unknown as Operation;
   throw new CadreError('InputInvalid', `${fieldMessage(candidate, problem)} (${type} "${name}")`);

@@ -10,9 +10,8 @@
  */
 import { canonicalJson } from '../values/json';
 import { elementKey, isRemoval } from './collection';
-import type { EntryChange } from './crdt-type';
 import type { HybridTime } from './hybrid-clock';
-import { type Knowledge, type Place, join, noKnowledge } from './knowledge';
+import { type Knowledge, type Place, join, noKnowledge, repeatWrite } from './knowledge';
 import { type Operation, type ReplicaState, keepsConcurrent } from './replica';
 import { type Sibling, isSameDot, newest, valueOf } from './sibling';
 
@@ -147,11 +146,8 @@ function reverseKey(replica: ReplicaState, reversal: KeyReversal, now: number): 
   const own = reversal.allCopies ? present.filter((one) => found.includes(one) || isCopy(one)) : found;
   if (own.length === 0) return [];
   const removal = replica.write(reversal, { replaces: [[key, own]] }, now);
-  const restore = (one: Sibling): Knowledge => {
-    const term = one[5] === undefined ? {} : { term: one[5] };
-    const effect: EntryChange = { write: { key, value: valueOf(one), ...term }, replaces: [] };
-    return replica.write(reversal, effect, now, timeOfWrite(one));
-  };
+  const restore = (one: Sibling): Knowledge =>
+    replica.write(reversal, { write: repeatWrite(key, one), replaces: [] }, now, timeOfWrite(one));
   // A concurrent write has replaced the earlier values too. In a set they are equal, and must outlast its undo.
   const isReplaced = reversal.type !== 'orSet' && without(present, own).length > 0;
   return isReplaced ? [removal] : [removal, ...replaced.map(restore)];

@@ -3,7 +3,7 @@ import type { Dot, ReplicaId } from './causal-context';
 
 /**
  * The value that one operation wrote under a key, with the operation's dot and hybrid time. `term`: the term
- * of the leader that decided the value.
+ * of the leader that decided the value, or 0. `author`: the agent that wrote it, which the replica may not belong to.
  */
 export type Sibling = readonly [
   replica: ReplicaId,
@@ -12,6 +12,7 @@ export type Sibling = readonly [
   logical: number,
   value: Json,
   term?: number,
+  author?: string,
 ];
 
 /**
@@ -30,6 +31,10 @@ export function valueOf(sibling: Sibling): Json {
 
 export function termOf(sibling: Sibling): number {
   return sibling[5] ?? 0;
+}
+
+export function authorOf(sibling: Sibling): string | undefined {
+  return sibling[6];
 }
 
 export function isSameDot(a: Sibling | Dot, b: Sibling | Dot): boolean {

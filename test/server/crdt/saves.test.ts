@@ -447,7 +447,8 @@ describe('if a replica becomes full after the steps', () => {
       (
         await cadre.client.start('voting', { ballot: acts.push(() => 'yes') - 1, last: acts.push(last) - 1 })
       ).result();
-    const shorter = 'b'.repeat(6990);
+    // The agent's entry also stores its author.
+    const shorter = 'b'.repeat(6970);
     expect(await vote(() => null)).toBe('yes');
     expect(await vote(({ knowledge }) => knowledge.register('tickets').assign(shorter))).toBe('yes');
     expect(warn).toHaveBeenCalledWith(
