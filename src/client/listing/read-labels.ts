@@ -1,7 +1,8 @@
 /** Reads the labels of a task from its memo, or else from its history. */
 import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
-import { readUsageMemo } from '../../core/budget/cost';
-import { isRecord } from '../../core/values/json';
+import { type UsageByAgent, readUsageMemo } from '../../core/budget/cost';
+import { addUsage } from '../../core/budget/usage';
+import { isRecord, valueAt } from '../../core/values/json';
 import {
   BATCH_MEMO,
   BATCH_WORKFLOW,
@@ -25,9 +26,19 @@ import { readFacts } from '../event-log/history-reader';
 
 type Run = Pick<WorkflowExecutionInfo, 'workflowId' | 'runId' | 'type' | 'memo'>;
 
+/** Returns the usage in a memo. For a batch whose failed rows ran again, it includes the runs before the retry. */
+export function readTotalUsage(memo: Run['memo']): UsageByAgent | undefined {
+  const own = readUsageMemo(memo?.[USAGE_MEMO]);
+  const before = readUsageMemo(valueAt(memo, [BATCH_MEMO, 'usageBefore']));
+  if (!before?.size) return own;
+  const total = new Map(before);
+  for (const [agent, usage] of own ?? []) total.set(agent, addUsage(total.get(agent) ?? [], usage));
+  return total;
+}
+
 /** Returns the labels that need no further call. They may be incomplete. */
 export function labelsOfMemo({ type, memo = {} }: Run): TaskLabels {
-  const usage = readUsageMemo(memo[USAGE_MEMO]);
+  const usage = readTotalUsage(memo);
   const tenant = memo[TENANT_MEMO];
   return {
     ...(type === BATCH_WORKFLOW

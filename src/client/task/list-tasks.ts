@@ -7,11 +7,9 @@ import {
   SAGA_WORKFLOW,
   TASK_WORKFLOW,
   UNDO_BATCH_WORKFLOW,
-  USAGE_MEMO,
   originalId,
   taskQueue,
 } from '../../core/naming/names';
-import { readUsageMemo } from '../../core/budget/cost';
 import { isRecord } from '../../core/values/json';
 import { type ModelUsage, addUsage } from '../../core/budget/usage';
 import { MAY_NEED_ATTENTION, hasAttentionAttribute } from './attention-attribute';
@@ -25,7 +23,7 @@ import { undoStatusOf } from './undo-status';
 import type { UndoStatus } from '../../core/saga/take-back';
 import type { TaskSelection } from '../../core/task/selection';
 import type { TaskLabels } from '../../core/task/labels';
-import { labelsOfMemo } from '../listing/read-labels';
+import { labelsOfMemo, readTotalUsage } from '../listing/read-labels';
 
 /** A task or saga in a list. */
 export interface TaskSummary {
@@ -193,7 +191,7 @@ function toSummary(execution: ListedExecution): TaskSummary {
   const { closeTime, memo, unreadable } = execution;
   const status = executionStatus(execution);
   const waits = memo?.[NEEDS_ATTENTION];
-  const usage = readUsageMemo(memo?.[USAGE_MEMO]);
+  const usage = readTotalUsage(memo);
   const progress = memo?.[PROGRESS_MEMO];
   return {
     id: execution.workflowId,
