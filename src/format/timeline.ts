@@ -41,6 +41,7 @@ export function spanCost({ usage }: TimelineSpan): string {
 export function spanOutcome(span: TimelineSpan): string {
   const { kind, outcome, error, source, children } = span;
   if (outcome === 'completed') return span.note ?? '';
+  if (outcome === 'cancelled' && kind === 'tool') return 'refused';
   if (outcome === 'unfinished' && (kind === 'model' || kind === 'tool')) return 'no result';
   if (error === undefined || children.some((child) => child.error && error.endsWith(child.error)))
     return outcome;

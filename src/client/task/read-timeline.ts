@@ -39,7 +39,10 @@ function runsIn(event: LoggedTaskEvent): Run[] {
   });
 }
 
-/** Names of tools with a colon are records of Cadre, such as the result of a `prompt` function. */
-function isShown({ kind, name }: StepCall): boolean {
-  return kind === 'model' || !name.includes(':');
+/**
+ * Names of tools with a colon are records of Cadre, such as the result of a `prompt` function. A try that has only asked
+ * for an approval appears as that wait.
+ */
+function isShown({ kind, name, notRun }: StepCall): boolean {
+  return kind === 'model' || !(name.includes(':') || notRun);
 }

@@ -7,6 +7,7 @@ import { type Vote, ballotStep } from '../../core/task/vote';
 import { fallbackOf } from '../../core/attempt/policy';
 import type { ModelUsage } from '../../core/budget/usage';
 import { CallJournal } from '../../storage/calls/call-journal';
+import { hasNotRun } from '../../storage/calls/read-writes';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { PromptMessage } from '../../core/prompts/prompt-message';
 import type { CallStore } from '../../storage/calls/call-places';
@@ -24,6 +25,8 @@ export interface StepCall {
   readonly try: number;
   /** The answer of the model, or the `output` or `error` of the tool. Absent if the call has not succeeded. */
   readonly result?: unknown;
+  /** Present if this try has ended before its tool began, for example to wait for an approval. */
+  readonly notRun?: true;
   /** For an aborted call, this is an estimate with `unseen: 1`. */
   readonly usage?: ModelUsage;
   /** Number of the attempt that made the call. Earlier versions recorded neither this nor the following fields. */
@@ -122,11 +125,13 @@ export async function readMarkedCalls(
     const { result, ms: duration } = own ?? {};
     const usage = own === undefined ? await journal.readEstimate(entry) : own.usage;
     const messages = prompts[index];
+    const notRun = kind === 'tool' && own === undefined && (await hasNotRun(journal, entry));
     return {
       kind,
       name,
       try: number,
       ...omitUndefined({ result, usage, attempt, startedAt, duration, messages }),
+      ...(notRun && { notRun }),
     };
   });
   journal.keepInCache();

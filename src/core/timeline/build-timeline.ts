@@ -1,4 +1,5 @@
 /** Builds the timeline of a task or a row from its events and its recorded calls. */
+import { classifyCall } from '../delegation/classify-call';
 import { isRecord } from '../values/json';
 import { omitUndefined } from '../values/omit-undefined';
 import type { LoggedTaskEvent } from '../event-log/projection';
@@ -49,13 +50,14 @@ function addCall(step: DraftSpan, call: TimelineCall): void {
   const attempt = attemptOf(step, call);
   const { error, source } = kind === 'tool' && isRecord(result) ? result : ({} as Record<string, unknown>);
   const open = attempt.outcome === 'running' ? 'running' : 'unfinished';
+  const isRefused = kind === 'tool' && classifyCall({ result }).kind === 'refused';
   attempt.children.push({
     kind,
     name,
     step: call.step,
     outcome: result === undefined ? open : typeof error === 'string' ? 'failed' : 'completed',
     ...omitUndefined({ startedAt, duration, usage: usage && [usage] }),
-    ...(typeof error === 'string' ? { error } : {}),
+    ...(isRefused ? { outcome: 'cancelled' } : typeof error === 'string' && { error }),
     ...(typeof source === 'string' ? { source } : {}),
     children: [],
   });

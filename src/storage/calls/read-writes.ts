@@ -49,6 +49,11 @@ export async function listLastTries(
   return [...new Map(begun.map((entry) => [entry.call, entry])).values()];
 }
 
+/** Returns true if this try has ended before its tool began, for example to wait for an approval. */
+export async function hasNotRun(journal: CallJournal, entry: CallEntry): Promise<boolean> {
+  return classifyCall(undefined, await readStop(journal, entry)).kind === 'notRun';
+}
+
 async function readStop(journal: CallJournal, entry: CallEntry): Promise<CallStop | undefined> {
   if (!(await journal.isMarkedUnpaid(entry))) return undefined;
   if (await journal.hasNeverBegun(entry)) return 'neverBegun';
