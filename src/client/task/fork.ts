@@ -28,6 +28,8 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { hasStandingEffect, isKeptByFork } from '../../core/event-log/standing-effects';
 import type { Step } from '../../core/task/plan';
 import { type TaskScope, fairnessOf } from '../../core/task/task-scope';
+import { listEffects } from './effects';
+import type { TaskSource } from './task-source';
 import { startTaskWorkflow } from './start-workflow';
 import { markGeneratedGoal } from '../earlier-payloads/generated-goal';
 
@@ -57,7 +59,7 @@ export interface Forked
 export interface ForkPreview extends Pick<Fork, 'shared' | 'sharedEffects' | 'undone'> {
   /** All steps that are not reused. */
   readonly runs: readonly string[];
-  /** Steps in `runs` that the original has started, also after the fork's event, and has not undone. */
+  /** Steps in `runs` that the original has started, also after the fork's event, and whose effects it has not undone. */
   readonly repeated: readonly string[];
 }
 
@@ -151,7 +153,11 @@ async function refuseRepeatsWithoutPlan(
 }
 
 /** Returns the steps of a fork at `at`, without starting it. Throws ForkRefused, PlanInvalid, TaskNotFound. */
-export async function previewFork(client: Client, log: TaskLog, at: Point): Promise<ForkPreview> {
+export async function previewFork(
+  { temporal: client, artifacts }: TaskSource,
+  log: TaskLog,
+  at: Point,
+): Promise<ForkPreview> {
   const [{ state, beforeUndoing }, undone, latest] = await Promise.all([
     readPast(log, at),
     undoneSince(client, log),
@@ -161,9 +167,13 @@ export async function previewFork(client: Client, log: TaskLog, at: Point): Prom
   const { shared, sharedEffects } = fork;
   const isKept = (id: string): boolean => isKeptByFork(fork.snapshot, id);
   const runs = (state.plan?.steps ?? []).map(({ id }) => id).filter((id) => !isKept(id));
+  const effects = await listEffects(latest, artifacts);
+  const mayRepeat = (step: Step): boolean =>
+    hasStandingEffect(latest, step, undone) ||
+    effects.some((one) => one.kind === 'tool' && one.step === step.id && one.undo !== 'undone');
   // The latest plan also has the calls that were made after `at`.
   const repeated = (latest.plan?.steps ?? [])
-    .filter(({ id, run, wait }) => !run && !wait && !isKept(id) && hasStarted(latest, id) && !undone.has(id))
+    .filter((step) => !isKept(step.id) && mayRepeat(step))
     .map(({ id }) => id);
   return { shared, sharedEffects, undone: fork.undone, runs, repeated };
 }

@@ -1,6 +1,6 @@
 import { omitUndefined } from '../values/omit-undefined';
 import type { TaskContext } from '../task/task-scope';
-import { MICRO, type ModelUsage } from '../budget/usage';
+import { MICRO, type ModelUsage, sumCost } from '../budget/usage';
 import type { ThreadMessage } from './message';
 import type { TaskWarning } from '../task/task-warning';
 
@@ -17,6 +17,8 @@ export interface EndedAnswer {
   };
   /** In US dollars. */
   readonly cost?: number;
+  /** Number of calls whose cost is an estimate, for example because they were stopped. Absent if there are none. */
+  readonly unseen?: number;
   /** The end of the turn, in ms since 1970. */
   readonly at?: number;
   /** The context of the turn, if it has one. It is not enumerable, so `{ ...answer }` does not send it to the page. */
@@ -42,12 +44,13 @@ export function toEndedAnswer({
   return Object.defineProperty(answer, 'context', { value: context });
 }
 
-function addUp(rows: readonly ModelUsage[]): Pick<EndedAnswer, 'usage' | 'cost'> {
+function addUp(rows: readonly ModelUsage[]): Pick<EndedAnswer, 'usage' | 'cost' | 'unseen'> {
   const sum = (field: 'inputTokens' | 'outputTokens' | 'microUsd'): number =>
     rows.reduce((all, row) => all + row[field], 0);
   const [inputTokens, outputTokens] = [sum('inputTokens'), sum('outputTokens')];
   return {
     usage: { inputTokens, outputTokens, totalTokens: inputTokens + outputTokens },
     cost: sum('microUsd') / MICRO,
+    ...omitUndefined({ unseen: sumCost(rows).unseen }),
   };
 }

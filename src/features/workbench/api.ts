@@ -43,6 +43,7 @@ import type { StoredFolder } from '../../core/values/stored-folder';
 import type { ChangedFile } from '../workspace/storage/list-changes';
 import type { UndoStatus } from '../../core/saga/take-back';
 import type { ThreadJob } from '../../core/thread/job';
+import type { FilterName } from './task-filters';
 import type { TryApi } from './try-api';
 import type { TenantKnowledgeStatus } from '../../client/crdt/tenant-knowledge';
 
@@ -143,6 +144,8 @@ export interface TeamInfo {
   readonly agents: readonly { readonly name: string; readonly description: string }[];
   /** The names of tools, by the names of their steps' agents. */
   readonly toolNames: Readonly<Record<string, string>>;
+  /** The fields of the context by which model agents keep memories. */
+  readonly memoryFields: readonly string[];
   /** True if the team can plan for a goal in words. */
   readonly plans: boolean;
 }
@@ -158,12 +161,16 @@ export interface TaskForm {
 }
 
 export interface TasksRequest {
-  /** Words that the goal or the id must contain. */
+  /** Words that the goal, the id or the error must contain. */
   readonly search?: string;
+  /** Default `all`. */
+  readonly show?: FilterName;
   readonly selection?: TaskSelection;
   readonly limit: number;
   /** True: continues the search of the last request with this selection, if the server still has it. */
   readonly continues?: boolean;
+  /** True: the page polls a search that has ended. A slow search is then not repeated each time. */
+  readonly refreshes?: boolean;
 }
 
 export interface TaskPage {
@@ -172,6 +179,8 @@ export interface TaskPage {
   readonly more: boolean;
   /** Present if the search has stopped early, after this number of workflows. Older tasks may match too. */
   readonly searched?: { readonly workflows: number; readonly canContinue: boolean };
+  /** Start of the search, in ms since 1970. Present if that is so long ago that tasks may have changed. */
+  readonly readAt?: number;
 }
 
 export interface InboxPage {
@@ -248,6 +257,8 @@ export interface TableRow {
   readonly outdated?: true;
   /** `task`: the row continues as a task. `open`: it runs or has not started. */
   readonly state: 'completed' | 'failed' | 'task' | 'open';
+  /** Present if the undo of the completed row has begun. */
+  readonly undo?: UndoStatus;
   readonly input: readonly Field[];
   readonly output: readonly Field[];
   /** Number of the row's warnings. Absent if there are none. */
@@ -290,7 +301,7 @@ export interface ThreadSummary extends ThreadName {
   /** Beginning of the first message. */
   readonly first: string;
   /** State of the first unfinished turn, or of the last turn if all have ended. `waiting`: for a person. */
-  readonly state: 'queued' | 'running' | 'waiting' | 'answered' | 'failed';
+  readonly state: 'queued' | 'running' | 'waiting' | 'answered' | 'failed' | 'stopped';
   /** Number of ended turns. */
   readonly turns: number;
   /** Beginning of the user's message in that turn. */

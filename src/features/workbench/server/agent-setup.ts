@@ -41,6 +41,12 @@ export function listToolNames(agents: readonly AnyAgent[]): Record<string, strin
   return Object.fromEntries(names);
 }
 
+/** Returns the fields of the context that the option `memory.per` of the model agents names. */
+export function listMemoryFields(agents: readonly AnyAgent[]): string[] {
+  const fields = agents.map((agent) => valueAt(readBuiltIn(agent), ['options', 'memory', 'per']));
+  return [...new Set(fields.filter((field) => typeof field === 'string'))];
+}
+
 /** Returns `provider/model`, as in the timeline. */
 function readModelName(model: unknown): string {
   if (typeof model === 'string') return model;

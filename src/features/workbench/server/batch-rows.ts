@@ -12,6 +12,7 @@ import type { ArtifactStore } from '../../../storage/artifact-store';
 import { readInputs } from '../../batch/storage/stored-range';
 import { cellOf, fieldsOf, textOf } from '../../../format/field';
 import type { RowPage, RowsRequest, TableRow } from '../api';
+import { readRowUndos } from './row-undos';
 import { type ScoreOf, readScores } from './row-scores';
 import { storedValue } from './stored-value';
 import { omitUndefined } from '../../../core/values/omit-undefined';
@@ -57,7 +58,11 @@ export async function batchRows(
     found = [...found, ...matches.flat()].sort((a, b) => a.row - b.row).slice(0, PAGE_ROWS + 1);
   }
   const next = found[PAGE_ROWS]?.row;
-  return { rows: found.slice(0, PAGE_ROWS), ...(next === undefined ? {} : { next }) };
+  const page = found.slice(0, PAGE_ROWS);
+  const completed = page.flatMap(({ state, number }) => (state === 'completed' ? [number] : []));
+  const undos = await readRowUndos(temporal, id, completed);
+  const rows = page.map((row) => ({ ...row, ...omitUndefined({ undo: undos.get(row.number) }) }));
+  return { rows, ...(next === undefined ? {} : { next }) };
 }
 
 function candidatesOf(ranges: readonly RowRange[], order: RowOrder, from: number): Candidates[] {

@@ -36,7 +36,12 @@ export class Chats {
         client: () => client,
         authorize: (_request, { chatId, body = {} }) => grantAccess(chatId, body, user || CHAT_OWNER),
         files: { route: CHAT_ROUTE },
-        messageMetadata: ({ agent, usage, cost }) => ({ agent, tokens: usage?.totalTokens, cost }),
+        messageMetadata: ({ agent, usage, cost, unseen }) => ({
+          agent,
+          tokens: usage?.totalTokens,
+          cost,
+          unseen,
+        }),
         // The reader is the developer, so errors go to the page and not to the log.
         errorText: ({ message }) => message,
         onError: () => undefined,

@@ -1,13 +1,15 @@
 /**
- * Finds tasks by a selection, and by words of their goals and ids. Temporal's server cannot search for those, so a search
- * reads the list. Each request reads a limited part of it, and the next request can continue.
+ * Finds tasks by a selection, a filter, and words of their goals, ids and errors. Temporal's server cannot search for
+ * those, so a search reads the list. Each request reads a limited part of it, and the next request can continue.
  */
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { type CheckedTasks, checkTasks } from '../../../client/listing/select-tasks';
 import { type ListedPage, type TaskSummary, listPages } from '../../../client/task/list-tasks';
+import { inputInvalid } from '../../../core/errors/failures';
 import { rowTaskId } from '../../../core/task/rows';
 import { type TaskSelection, fixSelection, isEmptySelection } from '../../../core/task/selection';
 import type { TaskPage, TasksRequest } from '../api';
+import { FILTER_NAMES, TASK_FILTERS } from '../task-filters';
 import { ListLabels } from './list-labels';
 
 /** Number of workflows that a list without a search may read per row. Undone rows of a batch, for example, are not listed. */
@@ -15,6 +17,10 @@ const WORKFLOWS_PER_ROW = 8;
 const WORKFLOWS_MINIMUM = 400;
 /** Time in ms from the start of a scan during which a search for other words uses it. */
 const SHARED_FOR = 10_000;
+/** A poll repeats a scan after this multiple of the time that its reads took, so that an open page adds little load. */
+const PAUSE_FACTOR = 10;
+/** Age in ms from which the page says when a scan was made. */
+const OUTDATED_AFTER = 15_000;
 /** Time in ms after which an unused scan is dropped. */
 const IDLE_MAXIMUM = 60_000;
 const SCANS_MAXIMUM = 8;
@@ -42,22 +48,31 @@ export class TaskSearch {
     this.labels = new ListLabels(client);
   }
 
-  /** Returns up to `limit` tasks of the selection that contain all words of `search`. */
-  async find({ search = '', limit, selection = {}, continues = false }: TasksRequest): Promise<TaskPage> {
+  /** Returns up to `limit` tasks of the selection that pass the filter and contain all words of `search`. */
+  async find(request: TasksRequest): Promise<TaskPage> {
+    const { search = '', show = 'all', limit, selection = {} } = request;
+    if (!FILTER_NAMES.includes(show))
+      throw inputInvalid('the filter', `one of ${FILTER_NAMES.join(', ')}`, show);
+    const { matches, onlyRunning } = TASK_FILTERS[show];
     const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-    if (words.length === 0 && isEmptySelection(selection)) return this.listLatest(limit);
-    const scan = this.openScan(selection, continues ? Infinity : words.length > 0 ? SHARED_FOR : 0);
+    const isNarrowed = words.length > 0 || show !== 'all';
+    if (!isNarrowed && isEmptySelection(selection)) return this.listLatest(limit);
+    const scan = this.openScan(selection, (known) => chooseMaximumAge(request, known));
     const end = scan.checked + this.options.step;
     const found: TaskSummary[] = [];
+    const toPage = async (): Promise<TaskPage> => ({
+      ...(await this.toPage(found, limit)),
+      ...(Date.now() - scan.startedAt > OUTDATED_AFTER && { readAt: scan.startedAt }),
+    });
     for (let next = 0; ; await scan.advance()) {
-      for (const task of scan.tasks.slice(next)) if (hasWords(task, words)) found.push(task);
+      for (const task of scan.tasks.slice(next)) if (matches(task) && hasWords(task, words)) found.push(task);
       next = scan.tasks.length;
-      if (found.length > limit || scan.isDone) return this.toPage(found, limit);
-      const isFull = words.length > 0 && next >= this.options.kept;
-      if (isFull || scan.checked >= end) {
-        const searched = { workflows: scan.checked, canContinue: !isFull };
-        return { ...(await this.toPage(found, limit)), searched };
-      }
+      // The server lists the running tasks first.
+      const hasAll = scan.isDone || (onlyRunning && scan.tasks.at(-1)?.endedAt !== undefined);
+      if (found.length > limit || hasAll) return toPage();
+      const isFull = isNarrowed && next >= this.options.kept;
+      if (isFull || scan.checked >= end)
+        return { ...(await toPage()), searched: { workflows: scan.checked, canContinue: !isFull } };
     }
   }
 
@@ -87,11 +102,12 @@ export class TaskSearch {
     return { tasks: await this.labels.fill(found.slice(0, limit)), more: found.length > limit };
   }
 
-  /** Returns the scan of a selection. Starts it again if it has failed, or if it started `age` ms ago or earlier. */
-  private openScan(selection: TaskSelection, age: number): Scan {
+  /** Returns the scan of a selection. Starts it again if it has failed, or has reached its maximum age. */
+  private openScan(selection: TaskSelection, maximumAge: (scan: Scan) => number): Scan {
     const key = JSON.stringify(selection);
     const known = this.scans.get(key)?.scan;
-    const isUsable = known !== undefined && !known.hasFailed && Date.now() - known.startedAt < age;
+    const isUsable =
+      known !== undefined && !known.hasFailed && Date.now() - known.startedAt < maximumAge(known);
     const scan = isUsable ? known : new Scan(this.check(selection));
     this.dropScan(key);
     const [oldest] = this.scans.keys();
@@ -114,8 +130,15 @@ export class TaskSearch {
   }
 }
 
-function hasWords({ id, goal }: TaskSummary, words: readonly string[]): boolean {
-  const text = `${id} ${goal}`.toLowerCase();
+/** Returns the age in ms up to which a request uses an earlier scan. */
+function chooseMaximumAge({ search = '', continues, refreshes }: TasksRequest, { readTime }: Scan): number {
+  if (continues) return Infinity;
+  if (refreshes) return PAUSE_FACTOR * readTime;
+  return search.trim() === '' ? 0 : SHARED_FOR;
+}
+
+function hasWords({ id, goal, error }: TaskSummary, words: readonly string[]): boolean {
+  const text = [id, goal, error?.type, error?.message].join(' ').toLowerCase();
   return words.every((word) => text.includes(word));
 }
 
@@ -126,6 +149,8 @@ class Scan {
   readonly tasks: TaskSummary[] = [];
   /** Number of workflows that were checked, selected or not. */
   checked = 0;
+  /** Time in ms that the reads have taken. */
+  readTime = 0;
   isDone = false;
   hasFailed = false;
   private reading: Promise<void> | undefined;
@@ -134,9 +159,11 @@ class Scan {
 
   /** Reads the next part. After an error, every call throws it, because the generator would report its end. */
   advance(): Promise<void> {
+    const start = Date.now();
     return (this.reading ??= this.parts.next().then(
       (part) => {
         this.reading = undefined;
+        this.readTime += Date.now() - start;
         if (part.done) this.isDone = true;
         else {
           this.checked += part.value.count;

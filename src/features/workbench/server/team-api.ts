@@ -41,7 +41,7 @@ import type {
   UserKnowledgeReport,
   UserRequest,
 } from '../api';
-import { listToolNames } from './agent-setup';
+import { listMemoryFields, listToolNames } from './agent-setup';
 import { batchRows } from './batch-rows';
 import { Chats } from './chats';
 import { listChatAgents } from './chat-agents';
@@ -54,6 +54,7 @@ import type { TeamMembers } from './required-approval';
 import { listAgentForms, runAlone } from './run-alone';
 import type { StartRequest } from '../start-api';
 import { readScores } from './row-scores';
+import { readRowUndos } from './row-undos';
 import { storedValue } from './stored-value';
 import { taskFeed } from './task-feed';
 import { TaskSearch } from './task-search';
@@ -120,7 +121,9 @@ export class TeamApi implements PageApi {
     }));
     const toolNames = listToolNames(this.options.agents?.() ?? []);
     const agentForms = listAgentForms(this.readMembers());
-    return { cadre: this.client.cadre, ...this.options.info, forms, agentForms, agents, toolNames, plans };
+    const memoryFields = listMemoryFields(this.options.agents?.() ?? []);
+    const { cadre } = this.client;
+    return { cadre, ...this.options.info, forms, agentForms, agents, toolNames, memoryFields, plans };
   }
 
   inbox: PageApi['inbox'] = ({ limit }) => readInboxPage(this.client, limit);
@@ -199,9 +202,10 @@ export class TeamApi implements PageApi {
     const status = input && (await (await client.openBatch(id))?.status());
     const batch = status && { ...status, task: input.task };
     const family = await client.family(id);
-    if ((await readRow(client, id))?.hasTask === false) return { family, row: true };
-    const thread = await this.teamThreads.ofTask(id);
     const undo = await findUndo(client.temporal, id);
+    if ((await readRow(client, id))?.hasTask === false)
+      return { ...omitUndefined({ undo }), family, row: true };
+    const thread = await this.teamThreads.ofTask(id);
     return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread, undo }), family };
   }
 
@@ -246,7 +250,9 @@ export class TeamApi implements PageApi {
     const batch = await this.client.openBatch(id);
     if (batch === undefined) throw new CadreError('TaskNotFound', `There is no batch "${id}"`);
     const scoreOf = await readScores(this.client, id);
-    for await (const text of resultsText(batch, scoreOf, format, signal)) yield { kind: 'piece', text };
+    const undos = await readRowUndos(this.client.temporal, id);
+    for await (const text of resultsText(batch, { scoreOf, undos }, format, signal))
+      yield { kind: 'piece', text };
     yield { kind: 'ended' };
   }
 
@@ -326,7 +332,7 @@ export class TeamApi implements PageApi {
   undo: PageApi['undo'] = async ({ id }) => ({ id: (await this.client.task(id).undo()).id });
 
   forkPreview: PageApi['forkPreview'] = ({ id, number }) =>
-    previewFork(this.client.temporal, this.client.task(id).log, { number });
+    previewFork(this.client, this.client.task(id).log, { number });
 
   fork({ id, number, overrides }: ForkRequest): ReturnType<PageApi['fork']> {
     return this.client.fork(id, { at: { number }, overrides });

@@ -9,7 +9,7 @@ import { openTenants } from '../../thread/client/thread-access';
 import { ThreadQueue } from '../../thread/client/thread-queue';
 import { taskAccount } from '../../../core/budget/budget';
 import { addCosts } from '../../../core/budget/cost';
-import { CadreError } from '../../../core/errors/failures';
+import { CadreError, type FailureInfo } from '../../../core/errors/failures';
 import {
   NEEDS_ATTENTION,
   THREAD_WORKFLOW,
@@ -171,7 +171,7 @@ export class TeamThreads {
     this.rows.delete(key);
     const now = Date.now();
     const row = await this.readRow(key);
-    if (row?.summary.state === 'answered' || row?.summary.state === 'failed')
+    if (row !== undefined && ['answered', 'failed', 'stopped'].includes(row.summary.state))
       this.rows.set(key, { ...row, at, until: now + Math.min(now - at, ROW_AGE_MAXIMUM) });
     return row;
   }
@@ -187,7 +187,7 @@ export class TeamThreads {
     const turn = running ?? entry?.turn;
     const sent = turn === undefined ? undefined : await new TurnRecords(artifacts, turn).message.read();
     if (turn === undefined || sent?.thread === undefined || this.keyOf(sent.thread) !== key) return undefined;
-    const hasFailed = entry !== undefined && 'failure' in entry.outcome;
+    const failure = entry !== undefined && 'failure' in entry.outcome ? entry.outcome.failure : undefined;
     const used = [usage, ...(await readJobUsage(this.client, key))];
     const costs = addCosts(
       used.map((one) => ({ task: '', day: '', usage: new Map(Object.entries(one)) })),
@@ -198,7 +198,7 @@ export class TeamThreads {
       id: sent.thread,
       ...omitUndefined({ title: await new Titles(artifacts, key).read() }),
       key,
-      state: running === undefined ? await this.readEndedState(turn, hasFailed) : await this.stateOf(running),
+      state: running === undefined ? await this.readEndedState(turn, failure) : await this.stateOf(running),
       turns: ended,
       first: cellOf(oldest?.messages[0]?.text ?? sent.text),
       last: cellOf(sent.text),
@@ -208,9 +208,13 @@ export class TeamThreads {
   }
 
   /** A turn that has failed or was stopped ends in its thread, while its undo may still wait for a person. */
-  private async readEndedState(turn: string, hasFailed: boolean): Promise<ThreadSummary['state']> {
-    if (!hasFailed) return 'answered';
-    return (await this.stateOf(turn)) === 'waiting' ? 'waiting' : 'failed';
+  private async readEndedState(
+    turn: string,
+    failure: FailureInfo | undefined,
+  ): Promise<ThreadSummary['state']> {
+    if (failure === undefined) return 'answered';
+    if ((await this.stateOf(turn)) === 'waiting') return 'waiting';
+    return failure.type === 'Cancelled' ? 'stopped' : 'failed';
   }
 
   private async stateOf(turn: string): Promise<ThreadSummary['state']> {

@@ -220,6 +220,7 @@ const api = {
       forms: [],
       agents: [],
       toolNames: {},
+      memoryFields: [],
       agentForms: [],
       plans: true,
     }),

@@ -12,6 +12,8 @@ export type Message = UIMessage<
     readonly agent?: string;
     readonly tokens?: number;
     readonly cost?: number;
+    /** Number of calls whose cost is an estimate. */
+    readonly unseen?: number;
     readonly context?: object;
     readonly tenant?: string;
   }

@@ -6,6 +6,7 @@ import { call as callServer } from '../data/call';
 import { usePolled } from '../data/use-polled';
 import { jsonProblem } from '../data/json-problem';
 import { Action } from '../parts/action';
+import { CallSummary } from '../parts/call-summary';
 import { Value } from '../parts/value';
 import { type Call, type Chat, needsOutput } from './open-chat';
 
@@ -18,20 +19,21 @@ interface ToolCallProps extends CallProps {
   /** True if the answer waits for the developer. */
   readonly asks: boolean;
   readonly isUndone: boolean;
+  /** The task of the answer. */
+  readonly turn?: string;
 }
 
 const QUESTIONS_INTERVAL = 3000;
-const VERBS: Readonly<Record<Call['state'], string>> = {
+const VERBS: Readonly<Record<Exclude<Call['state'], 'output-error'>, string>> = {
   'input-streaming': 'Calling',
   'input-available': 'Calling',
   'approval-requested': 'Asked to call',
   'approval-responded': 'Asked to call',
   'output-available': 'Called',
-  'output-error': 'Called',
   'output-denied': 'Refused',
 };
 
-export function ToolCall({ chat, call, asks, isUndone }: ToolCallProps): JSX.Element {
+export function ToolCall({ chat, call, asks, isUndone, turn }: ToolCallProps): JSX.Element {
   if (asks && call.state === 'approval-requested')
     return <Approval key={call.approval.id} chat={chat} call={call} id={call.approval.id} />;
   if (asks && needsOutput(call)) return <BrowserOutput chat={chat} call={call} />;
@@ -39,9 +41,14 @@ export function ToolCall({ chat, call, asks, isUndone }: ToolCallProps): JSX.Ele
   return (
     <details class="tool">
       <summary>
-        {VERBS[state]} <code>{readName(call)}</code>
+        {state === 'output-error' ? (
+          <CallSummary turn={turn} tool={readName(call)} error={errorText} />
+        ) : (
+          <>
+            {VERBS[state]} <code>{readName(call)}</code>
+          </>
+        )}
         {isUndone && <span class="warning"> (undone)</span>}
-        {errorText !== undefined && <span class="problem">{errorText}</span>}
       </summary>
       <Value value={omitUndefined({ input, output })} />
     </details>

@@ -2,7 +2,7 @@
 import { canonicalJson } from '../../../../core/values/json';
 import type { Stored } from '../../../../core/values/stored';
 import { type TaskState, actorOf, planStep } from '../../../../core/event-log/state';
-import { phaseLook, stepLook } from '../parts/tone';
+import { stepLook, taskLook } from '../parts/tone';
 import { inputOfCall } from '../../../../core/delegation/call-results';
 import { displayAgent, displayStep } from '../../../../core/naming/display-names';
 
@@ -22,7 +22,7 @@ export interface Shown {
 export function stateDifferences(before: TaskState, after: TaskState): StateDifference[] {
   const steps = new Set([before, after].flatMap(({ plan }) => plan?.steps.map(({ id }) => id) ?? []));
   const pairs = [
-    ['Task', { text: phaseLook(before.phase).text }, { text: phaseLook(after.phase).text }],
+    ['Task', { text: taskLook(before).text }, { text: taskLook(after).text }],
     ['Goal', { text: before.goal }, { text: after.goal }],
     ...[...steps].flatMap((id) => {
       const [first, second] = [factsOf(before, id), factsOf(after, id)];

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { TaskModel, follow } from './task-model';
 
-/** Follows the task `id` while the page is visible. The component renders at most once per frame. */
-export function useTask(id: string): TaskModel {
+/** Follows the task `id` while the page is visible. The component renders at most once per frame. Without an id, the log is empty. */
+export function useTask(id = ''): TaskModel {
   const [{ model }, setCurrent] = useState(() => ({ model: new TaskModel(id) }));
   useEffect(() => {
     const current = model.id === id ? model : new TaskModel(id);
@@ -18,7 +18,7 @@ export function useTask(id: string): TaskModel {
     const connect = (): void => {
       connection.abort();
       connection = new AbortController();
-      if (!document.hidden) void follow(current, connection.signal, render);
+      if (id !== '' && !document.hidden) void follow(current, connection.signal, render);
     };
     render();
     connect();

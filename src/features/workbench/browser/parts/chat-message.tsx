@@ -4,6 +4,7 @@ import { type FailureInfo, fixFor } from '../../../../core/errors/failures';
 import type { MessagePart, ThreadMessage } from '../../../../core/thread/message';
 import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
 import { taskPath } from '../data/route';
+import { CallSummary } from './call-summary';
 import { Failure } from './failure';
 import { Link } from './link';
 import { LongText } from './long-text';
@@ -32,7 +33,7 @@ export function ChatMessage({ message }: { readonly message: ThreadMessage }): J
         </details>
       )}
       {parts.map((part, index) => (
-        <Part key={index} part={part} role={role} />
+        <Part key={index} part={part} role={role} turn={imported ? undefined : turn} />
       ))}
       {ui?.parts?.map(({ type, ...part }, index) => (
         <Detail
@@ -55,6 +56,8 @@ export function TurnFailure({
   readonly turn: string;
   readonly failure: FailureInfo;
 }): JSX.Element {
+  if (failure.type === 'Cancelled')
+    return <p class="faint">Stopped: {displayMessage(failure.message, turn)}</p>;
   // The advice for a failed step is to look at the task, and the answer links to it.
   const fix =
     failure.type === 'StepFailed' ? undefined : fixFor(failure.type, { task: turn, short: failure.short });
@@ -81,7 +84,12 @@ export function Detail({ name, value = null, note }: DetailProps): JSX.Element {
   );
 }
 
-function Part({ part, role }: { readonly part: MessagePart } & Pick<ThreadMessage, 'role'>): JSX.Element {
+interface PartProps extends Pick<ThreadMessage, 'role'> {
+  readonly part: MessagePart;
+  readonly turn: string | undefined;
+}
+
+function Part({ part, role, turn }: PartProps): JSX.Element {
   if (part.type === 'text')
     return role === 'user' ? <LongText text={part.text} /> : <Markdown text={part.text} />;
   if (part.type !== 'tool') return <Value value={part} />;
@@ -89,8 +97,7 @@ function Part({ part, role }: { readonly part: MessagePart } & Pick<ThreadMessag
   return (
     <details class="tool">
       <summary>
-        Called <code>{tool}</code>
-        {error !== undefined && <span class="warning"> without success</span>}
+        <CallSummary turn={turn} tool={tool} error={error} />
         {undone && <span class="warning"> (undone)</span>}
       </summary>
       <Value value={error === undefined ? { input, output } : { input, error }} />

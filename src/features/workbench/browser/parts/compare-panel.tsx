@@ -1,26 +1,30 @@
 /** Compares two moments of a task, or a task with a fork of it. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import type { TaskLineage } from '../../../../client/task/task-lineage';
+import type { TaskState } from '../../../../core/event-log/state';
 import { displayStep } from '../../../../core/naming/display-names';
 import { firstDivergence } from '../../../../core/event-log/diff';
+import { findParent, listFamily, listResumes } from '../data/lineage';
 import { stateDifferences } from '../data/state-differences';
 import type { TaskModel } from '../data/task-model';
 import { useTask } from '../data/use-task';
+import { useUndo } from '../data/use-undo';
 import { Differences } from './differences';
 import { PlanGraph } from './plan-graph';
-import { Badge, phaseLook } from './tone';
+import { Badge, taskLook } from './tone';
 
 interface ComparePanelProps {
   readonly model: TaskModel;
   /** Number of the shown event. */
   readonly at: number;
-  /** The forks of the task, its original, and the tasks that resumed it. */
-  readonly relatives: readonly string[];
+  readonly family: TaskLineage;
 }
 
-export function ComparePanel({ model, at, relatives }: ComparePanelProps): JSX.Element {
+export function ComparePanel({ model, at, family }: ComparePanelProps): JSX.Element {
+  const relatives = listFamily(family).flatMap(({ id }) => (id === model.id ? [] : [id]));
   // A fork is compared with its original at first.
-  const original = relatives.find((id) => model.id.startsWith(`${id}.`)) ?? '';
+  const original = findParent(family, model.id)?.id ?? '';
   const [other, setOther] = useState(original);
   return (
     <section class="compare" aria-label="Compare">
@@ -37,7 +41,11 @@ export function ComparePanel({ model, at, relatives }: ComparePanelProps): JSX.E
           </select>
         </label>
       )}
-      {other === '' ? <Moments model={model} at={at} /> : <Tasks model={model} other={other} />}
+      {other === '' ? (
+        <Moments model={model} at={at} />
+      ) : (
+        <Tasks model={model} other={other} family={family} />
+      )}
     </section>
   );
 }
@@ -69,14 +77,26 @@ function Moments({ model, at }: Pick<ComparePanelProps, 'model' | 'at'>): JSX.El
   );
 }
 
-function Tasks({ model, other: id }: { readonly model: TaskModel; readonly other: string }): JSX.Element {
+/** Returns the last state of a task, with the outcome of its undo. */
+function useLastState(model: TaskModel, family: TaskLineage): TaskState {
+  const undo = listResumes(family, model.id).findLast(({ undoes }) => undoes);
+  const { state } = useUndo(model.at(model.events.length), undo?.id);
+  return undo?.status === 'completed' ? { ...state, takenBack: true } : state;
+}
+
+interface TasksProps extends Pick<ComparePanelProps, 'model' | 'family'> {
+  readonly other: string;
+}
+
+function Tasks({ model, other: id, family }: TasksProps): JSX.Element {
   const other = useTask(id);
+  const [state, otherState] = [useLastState(model, family), useLastState(other, family)];
   const [count, otherCount] = [model.events.length, other.events.length];
   const parting = useMemo(
     () => firstDivergence(model.events, other.events),
     [model, other, count, otherCount],
   );
-  const ends = stateDifferences(other.at(otherCount), model.at(count));
+  const ends = stateDifferences(otherState, state);
   const [selected, setSelected] = useState<string>();
   const first = parting?.first?.number;
   const second = parting?.second?.number;
@@ -84,12 +104,12 @@ function Tasks({ model, other: id }: { readonly model: TaskModel; readonly other
     <>
       <div class="side-by-side">
         {[other, model].map((one) => {
-          const state = one.at(one.events.length);
+          const last = one === model ? state : otherState;
           return (
             <div key={one.id}>
               <h3>{one.id}</h3>
-              <Badge {...phaseLook(state.phase)} />
-              <PlanGraph state={state} pending={one.pending} selected={selected} onSelect={setSelected} />
+              <Badge {...taskLook(last)} />
+              <PlanGraph state={last} pending={one.pending} selected={selected} onSelect={setSelected} />
             </div>
           );
         })}

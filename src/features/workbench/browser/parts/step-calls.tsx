@@ -106,12 +106,19 @@ export function CallList({
   );
 }
 
-function describeCall({ try: number, result, usage, duration: ms, voter }: StepCall): string[] {
-  const failed = result !== undefined && classifyCall({ result }).kind === 'threw';
+function describeOutcome({ result, notRun }: StepCall): string[] {
+  if (result === undefined) return [notRun ? 'not run' : 'no result'];
+  const { kind } = classifyCall({ result });
+  if (kind === 'refused') return ['refused'];
+  return kind === 'threw' ? ['failed'] : [];
+}
+
+function describeCall(call: StepCall): string[] {
+  const { try: number, result, usage, duration: ms, voter } = call;
   return [
     ...(voter === undefined ? [] : [`by ${voter}`]),
     ...(number > 1 ? [`try ${number}`] : []),
-    ...(result === undefined ? ['no result'] : failed ? ['failed'] : []),
+    ...describeOutcome(call),
     ...(isRecord(result) && isStoredFolder(result['workspaceBefore']) ? ['changed files'] : []),
     ...(usage === undefined ? [] : [formatUsage([usage])]),
     ...(ms === undefined ? [] : [duration(ms)]),

@@ -73,7 +73,7 @@ function TaskRow({ task }: { readonly task: TaskSummary }): JSX.Element {
 
 /** Marks a completed task or batch that has warnings. */
 function rowLook(task: TaskSummary): { tone: Tone; text: string } {
-  const look = summaryLook(task);
+  const look = summaryLook(task, task.rows?.failed);
   const hasWarnings = task.warnings !== undefined || task.rows?.warnings !== undefined;
   return look.tone === 'done' && hasWarnings ? { ...look, tone: 'partial' } : look;
 }

@@ -32,6 +32,7 @@ const FAILURE_MAXIMUM_LENGTH = 200;
 
 interface TeamListProps {
   readonly model: TaskModel;
+  readonly state: TaskState;
   /** Number of the last event of the chosen moment. */
   readonly at: number;
   readonly places: ErrorPlaces;
@@ -45,8 +46,7 @@ export function listFirstSteps(state: TaskState): string[] {
     .map(({ id }) => id);
 }
 
-export function TeamList({ model, at, places, trace }: TeamListProps): JSX.Element {
-  const state = model.at(at);
+export function TeamList({ model, state, at, places, trace }: TeamListProps): JSX.Element {
   const rows = useMemo(() => describeTeam(state, new BallotBox(model.events.slice(0, at))), [state]);
   const calls = useMemo(() => groupCalls(trace.rows), [trace.rows]);
   const earlyUndos = useMemo(() => describeEarlyUndos(state, model.events.slice(0, at)), [state]);

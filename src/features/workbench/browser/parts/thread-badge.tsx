@@ -7,6 +7,7 @@ const STATES = {
   running: { tone: 'busy', text: 'answering' },
   waiting: { tone: 'asks', text: 'waits for you' },
   answered: { tone: 'done', text: 'answered' },
+  stopped: { tone: 'stopped', text: 'stopped' },
   failed: { tone: 'bad', text: 'last turn failed' },
 } as const satisfies Record<ThreadSummary['state'], { tone: Tone; text: string }>;
 

@@ -6,7 +6,8 @@ import type { TimelineSpan } from '../../../../core/timeline/span';
 import { spanCost, spanDuration, spanLength, spanName, spanOutcome } from '../../../../format/timeline';
 import type { TaskModel } from '../data/task-model';
 import { useNow } from '../data/use-now';
-import { Sign, type Tone } from './tone';
+import type { TaskState } from '../../../../core/event-log/state';
+import { Sign, type Tone, stepLook } from './tone';
 import type { Trace } from '../data/use-trace';
 import { displayMessage } from '../../../../core/naming/display-names';
 import { type ErrorPlaces, formatRowError } from '../../../../format/error-places';
@@ -27,13 +28,14 @@ const TONES: Readonly<Record<TimelineSpan['outcome'], Tone>> = {
 
 interface TimelineProps {
   readonly model: TaskModel;
+  readonly state: TaskState;
   /** Number of the last event of the chosen moment. Spans that began later are faint. */
   readonly at: number;
   readonly trace: Trace;
   readonly places: ErrorPlaces;
 }
 
-export function Timeline({ model, at, trace, places }: TimelineProps): JSX.Element | null {
+export function Timeline({ model, state, at, trace, places }: TimelineProps): JSX.Element | null {
   const { id, events } = model;
   const task = trace.rows[0]?.span;
   const now = useNow(task?.outcome === 'running');
@@ -51,6 +53,8 @@ export function Timeline({ model, at, trace, places }: TimelineProps): JSX.Eleme
     const error = formatRowError(model.at(at), places, span.step, span.error);
     return error === undefined ? span.outcome : displayMessage(spanOutcome({ ...span, error }), id);
   };
+  const isUndone = ({ kind, step = '', outcome }: TimelineSpan): boolean =>
+    kind === 'step' && outcome === 'completed' && stepLook(state, step).text === 'undone';
   const wanted = search.trim().toLowerCase();
   const rows = trace.rows.filter(
     ({ span }) => wanted === '' || `${nameOf(span)} ${spanOutcome(span)}`.toLowerCase().includes(wanted),
@@ -96,7 +100,14 @@ export function Timeline({ model, at, trace, places }: TimelineProps): JSX.Eleme
               aria-current={key === selected}
               onClick={() => select(span, key)}
             >
-              <Row note={formatNote(span)} name={nameOf(span)} span={span} depth={depth} scale={scale} />
+              <Row
+                isUndone={isUndone(span)}
+                note={formatNote(span)}
+                name={nameOf(span)}
+                span={span}
+                depth={depth}
+                scale={scale}
+              />
             </button>
           </li>
         ))}
@@ -119,6 +130,7 @@ function revealSelection(list: HTMLElement | null): void {
 }
 
 interface RowProps {
+  readonly isUndone: boolean;
   readonly note: string;
   readonly name: string;
   readonly span: TimelineSpan;
@@ -127,9 +139,10 @@ interface RowProps {
   readonly scale: { readonly began: number; readonly length: number; readonly now: number };
 }
 
-function Row({ note, name, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
+function Row({ isUndone, note, name, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
   const { kind, outcome, startedAt } = span;
-  const tone = kind === 'wait' && outcome === 'running' ? 'asks' : TONES[outcome];
+  const isAsking = kind === 'wait' && outcome === 'running';
+  const tone = isUndone ? 'undone' : isAsking ? 'asks' : TONES[outcome];
   const share = (ms: number): number => Math.min(100, Math.max(0, (100 * ms) / length));
   const left = Math.min(99, share((startedAt ?? began) - began));
   const width = Math.min(100 - left, share(spanLength(span, now) ?? 0));
@@ -138,6 +151,7 @@ function Row({ note, name, span, depth, scale: { began, length, now } }: RowProp
     <>
       <span class={`what of-${kind}`} style={indent} title={name}>
         <Sign tone={tone} /> {name}
+        {isUndone && ' (undone)'}
       </span>
       <span class="track" aria-hidden="true">
         {startedAt !== undefined && (
@@ -148,7 +162,11 @@ function Row({ note, name, span, depth, scale: { began, length, now } }: RowProp
       <span class="spent">{spanCost(span)}</span>
       {note !== '' && (
         <span
-          class={note === outcome ? 'spoken' : `why ${outcome === 'completed' ? 'caution' : ''}`}
+          class={
+            note === outcome
+              ? 'spoken'
+              : `why ${outcome === 'completed' || outcome === 'cancelled' ? 'caution' : ''}`
+          }
           style={indent}
         >
           {truncate(note, OUTCOME_MAXIMUM_LENGTH)}

@@ -2,7 +2,13 @@
 import { waitsFor } from '../../../../core/breaker/refusal';
 import type { JSX } from 'preact';
 import type { TaskSummary } from '../../../../client/task/list-tasks';
-import { type StepState, type TaskPhase, type TaskState, planStep } from '../../../../core/event-log/state';
+import {
+  type StepState,
+  type TaskPhase,
+  type TaskState,
+  isOpen,
+  planStep,
+} from '../../../../core/event-log/state';
 import { formatCallState, formatIdle } from '../../../../core/delegation/call-format';
 import { callStep } from '../../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
@@ -89,17 +95,19 @@ const STATUSES = {
   timedOut: ['bad', 'timed out'],
 } as const satisfies Record<TaskSummary['status'], readonly [Tone, string]>;
 
-export function summaryLook({
-  status,
-  needsAttention,
-  undo,
-}: Pick<TaskSummary, 'status' | 'needsAttention' | 'undo'>): {
+/** `failedRows`: of a batch. */
+export function summaryLook(
+  { status, needsAttention, undo }: Pick<TaskSummary, 'status' | 'needsAttention' | 'undo'>,
+  failedRows = 0,
+): {
   tone: Tone;
   text: string;
 } {
   if (needsAttention !== undefined) return { tone: 'asks', text: 'waits for you' };
   const undone = formatUndo(undo);
   if (undone !== undefined) return { tone: 'undone', text: undone };
+  if (status === 'completed' && failedRows > 0)
+    return { tone: 'partial', text: `${countOf(failedRows, 'row')} failed` };
   const [tone, text] = STATUSES[status];
   return { tone, text };
 }
@@ -119,6 +127,9 @@ const STEPS = {
   cancelled: ['stopped', 'cancelled'],
 } as const satisfies Record<StepState['kind'], readonly [Tone, string]>;
 
+const ENDED: readonly StepState['kind'][] = ['completed', 'failed', 'cancelled'];
+const NOT_BEGUN: readonly StepState['kind'][] = ['waiting', 'awaitingApproval', 'refused'];
+
 /** Returns the look of a step. A compensation is more recent than what the step did. */
 export function stepLook(state: TaskState, step: string): { tone: Tone; text: string } {
   const undoing = state.compensations?.find(
@@ -132,6 +143,10 @@ export function stepLook(state: TaskState, step: string): { tone: Tone; text: st
   if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };
   const ending = formatEnding(state, step);
   if (ending !== undefined) return { tone: 'partial', text: ending };
+  if (!isOpen(state.phase) && !ENDED.includes(now.kind)) {
+    const hasBegun = state.attempted?.[step] === true || !NOT_BEGUN.includes(now.kind);
+    return { tone: 'stopped', text: hasBegun ? 'stopped' : 'not run' };
+  }
   const [tone, text] = STEPS[now.kind];
   if (now.kind === 'refused') return { tone, text: `waits for ${waitsFor(now)}` };
   const mayWait = now.kind === 'suspended' || now.kind === 'waiting';

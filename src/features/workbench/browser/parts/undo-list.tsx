@@ -31,11 +31,18 @@ interface UndoListProps {
   readonly state: TaskState;
   readonly places: ErrorPlaces;
   readonly events: readonly LoggedTaskEvent[];
+  /** The log of the task's undo. Empty if there is none. */
+  readonly undoEvents: readonly LoggedTaskEvent[];
   readonly onSelect: (step: string) => void;
 }
 
-export function UndoList({ events, ...shared }: UndoListProps): JSX.Element {
-  const { up, down } = sagaTimeline(events);
+export function UndoList({ events, undoEvents, ...shared }: UndoListProps): JSX.Element {
+  const { up, down: own } = sagaTimeline(events);
+  // The undo starts with the state of the task, so it repeats the task's own compensations.
+  const later = sagaTimeline(undoEvents).down.filter(
+    ({ step, agent }) => !own.some((one) => one.step === step && one.agent === agent),
+  );
+  const down = [...own, ...later];
   return (
     <div class="undo">
       <Column title="Done" entries={up} {...shared} empty="No step has started." />
@@ -44,7 +51,7 @@ export function UndoList({ events, ...shared }: UndoListProps): JSX.Element {
   );
 }
 
-interface ColumnProps extends Omit<UndoListProps, 'events'> {
+interface ColumnProps extends Omit<UndoListProps, 'events' | 'undoEvents'> {
   readonly title: string;
   readonly entries: readonly TimelineEntry[];
   readonly empty: string;

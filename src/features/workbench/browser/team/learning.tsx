@@ -3,8 +3,9 @@ import type { JSX } from 'preact';
 import type { CrdtStatus, Written } from '../../../../client/crdt/knowledge-status';
 import type { KnowledgeSize } from '../../../../core/crdt/knowledge-size';
 import { countOf } from '../../../../core/text/count-of';
-import { agreementLine, formatBy, conflictsOf, formatCrdt, isCollection } from '../../../../format/agent';
+import { agreementLine, formatBy, conflictsOf, formatCrdt } from '../../../../format/agent';
 import { formatKnowledgeSize } from '../../../../format/knowledge-size';
+import { GrowingList } from '../changes/growing-list';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';
 import { usePolled } from '../data/use-polled';
@@ -14,7 +15,7 @@ import { Value } from '../parts/value';
 import { Section } from './section';
 
 const INTERVAL = 10_000;
-/** Number of the newest entries that are shown. */
+/** Number of the newest entries that are shown at first. */
 const SHOWN = 20;
 
 export function Knowledge(): JSX.Element {
@@ -74,30 +75,27 @@ export function Known({ crdt, isOfUser = false }: KnownProps): JSX.Element {
         <strong>{name}</strong> <span class="faint">{formatCrdt(crdt)}</span>
         {conflicts > 0 && <Badge tone="asks" text={countOf(conflicts, 'open conflict')} />}
       </summary>
-      <ul class="known">
-        {entries
-          .slice(isCollection(type) && !isOfUser ? -SHOWN : 0)
-          .toReversed()
-          .map((entry) => (
-            <li key={entry.key}>
-              <Value
-                value={type === 'lwwMap' || type === 'orMap' ? { [entry.key]: entry.value } : entry.value}
-              />
-              <Author written={entry} isOfUser={isOfUser} />
-              {conflictsOf({ ...crdt, entries: [entry] }).map(({ conflict }, index) => (
-                <div key={index} class="conflict">
-                  <Value value={conflict.value} />
-                  <Author written={conflict} isOfUser={isOfUser} />
-                </div>
-              ))}
-            </li>
-          ))}
-      </ul>
+      <GrowingList class="known" items={entries.toReversed()} first={isOfUser ? Infinity : SHOWN}>
+        {(entry) => (
+          <>
+            <Value
+              value={type === 'lwwMap' || type === 'orMap' ? { [entry.key]: entry.value } : entry.value}
+            />
+            <Author written={entry} isOfUser={isOfUser} />
+            {conflictsOf({ ...crdt, entries: [entry] }).map(({ conflict }, index) => (
+              <div key={index} class="conflict">
+                <Value value={conflict.value} />
+                <Author written={conflict} isOfUser={isOfUser} />
+              </div>
+            ))}
+          </>
+        )}
+      </GrowingList>
     </details>
   );
 }
 
-/** Who wrote a value, and when. */
+/** The author of a value, and the time of its save. */
 function Author({
   written,
   isOfUser,
@@ -108,7 +106,7 @@ function Author({
   return (
     <span class="faint">
       {!isOfUser && `${formatBy(written)} · `}
-      {localTime(written.at)}
+      saved {localTime(written.at)}
     </span>
   );
 }

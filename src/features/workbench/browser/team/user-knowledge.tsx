@@ -1,11 +1,12 @@
 /** Looks up the knowledge of one user. The id is never part of the address. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import { size } from '../../../../format/units';
 import { UNTRUSTED_NOTE, formatUser, formatUserCommand, splitFacts } from '../../../../format/user-knowledge';
 import type { UserKnowledgeReport, UserRequest } from '../../api';
 import { call } from '../data/call';
 import { localTime } from '../data/local-time';
+import { Team } from '../data/team';
 import { usePolled } from '../data/use-polled';
 import { Failure } from '../parts/failure';
 import { Badge } from '../parts/tone';
@@ -14,7 +15,8 @@ import { Known } from './learning';
 import { Section } from './section';
 
 export function UserKnowledge(): JSX.Element {
-  const [typed, setTyped] = useState({ field: 'user', id: '', tenant: '' });
+  const known = useContext(Team)?.memoryFields ?? [];
+  const [typed, setTyped] = useState({ field: known[0] ?? 'user', id: '', tenant: '' });
   const [search, setSearch] = useState<{ request: UserRequest; number: number }>();
   const [field, tenant] = [typed.field.trim(), typed.tenant.trim()];
   const isComplete = field !== '' && typed.id.trim() !== '';
@@ -43,6 +45,9 @@ export function UserKnowledge(): JSX.Element {
         {renderInput('id', 'User id')}
         {renderInput('tenant', 'Tenant, if any')}
       </div>
+      {known.length > 0 && (known.length > 1 || field !== known[0]) && (
+        <p class="faint">The model agents keep their memories per {known.join(', ')}.</p>
+      )}
       <button type="button" disabled={!isComplete} onClick={lookUp}>
         Look up
       </button>

@@ -54,7 +54,7 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
         <Trail id={id} />
         <h1>{batch.task}</h1>
         <p>
-          {paused && !undo ? <Badge tone="idle" text="paused" /> : <Badge {...summaryLook(batch)} />}
+          {paused && !undo ? <Badge tone="idle" text="paused" /> : <Badge {...summaryLook(batch, failed)} />}
           <span class="faint">
             {evaluation ? 'evaluation' : 'batch'} of {rows.toLocaleString('en')} {rows === 1 ? 'row' : 'rows'}
           </span>

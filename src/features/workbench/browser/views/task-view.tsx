@@ -1,7 +1,6 @@
 /** One task: what its agents did, its log, and what it needs from a person, at any moment. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { TaskLineage } from '../../../../client/task/task-lineage';
 import { countOf } from '../../../../core/text/count-of';
 import { openQuestions } from '../../../../core/task/details';
 import { needsResume } from '../../../../core/saga/saga-resume';
@@ -11,9 +10,11 @@ import { duration } from '../../../../format/units';
 import { formatUsage } from '../../../../format/usage';
 import type { TaskFacts } from '../../api';
 import { change } from '../data/call';
+import { listResumes } from '../data/lineage';
 import { go, taskPath } from '../data/route';
 import type { TaskModel } from '../data/task-model';
 import { useTask } from '../data/use-task';
+import { useUndo } from '../data/use-undo';
 import { useNow } from '../data/use-now';
 import { Action } from '../parts/action';
 import { CancelButton } from '../parts/cancel-button';
@@ -73,7 +74,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const [tried, setTried] = useState<CallRef>();
   const shown = Math.min(at ?? model.events.length, model.events.length);
   const live = at === undefined;
-  const state = model.at(shown);
+  const { state, undoEvents } = useUndo(model.at(shown), live ? facts.undo?.id : undefined);
   const trace = useTrace(model, state, live);
   // The slider must not change the tab, so the latest state decides.
   const tab = chosenTab ?? (isTeamwork(model.latest) ? 'team' : 'timeline');
@@ -81,7 +82,6 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
     if (model.error !== undefined) return <Failure failure={model.error} />;
     return <p class="faint">Reading the log of {id}…</p>;
   }
-  const relatives = idsOf(facts.family).filter((one) => one !== id);
   const questions = live && isOpen(state.phase) ? openQuestions(state) : [];
   const waits = live && facts.row === undefined ? openWaits(state) : [];
   const { step } = trace;
@@ -107,10 +107,18 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const error = model.error ?? trace.error;
   return (
     <main class="task">
-      <Head id={id} model={model} state={state} facts={facts} at={shown} selected={selected} live={live} />
+      <Head
+        id={id}
+        model={model}
+        state={model.at(shown)}
+        facts={facts}
+        at={shown}
+        selected={selected}
+        live={live}
+      />
       {error !== undefined && <Failure failure={error} />}
       {(step !== undefined || !hasPanel) && taskFailure}
-      <TaskWarnings state={state} />
+      <TaskWarnings state={model.at(shown)} />
       {questions.map((question) => (
         <QuestionCard key={`${question.step} ${question.kind}`} task={id} question={question} />
       ))}
@@ -153,7 +161,9 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
           </div>
           {/* The first delegate of a running task must not change the tab that a person uses. */}
           <div role="tabpanel" tabIndex={0} onFocusIn={() => setTab(tab)}>
-            {tab === 'team' && <TeamList model={model} places={places} at={shown} trace={trace} />}
+            {tab === 'team' && (
+              <TeamList model={model} state={state} places={places} at={shown} trace={trace} />
+            )}
             {tab === 'log' && (
               <LogList
                 events={model.events}
@@ -163,17 +173,20 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
                 onChange={setAt}
               />
             )}
-            {tab === 'timeline' && <Timeline model={model} places={places} at={shown} trace={trace} />}
+            {tab === 'timeline' && (
+              <Timeline model={model} state={state} places={places} at={shown} trace={trace} />
+            )}
             {tab === 'board' && <BoardList state={state} onSelect={setSelected} />}
             {tab === 'undo' && (
               <UndoList
                 state={state}
                 places={places}
                 events={model.events.slice(0, shown)}
+                undoEvents={undoEvents}
                 onSelect={setSelected}
               />
             )}
-            {tab === 'compare' && <ComparePanel model={model} at={shown} relatives={relatives} />}
+            {tab === 'compare' && <ComparePanel model={model} at={shown} family={facts.family} />}
           </div>
         </div>
         {hasPanel &&
@@ -212,10 +225,6 @@ function referToCall(model: TaskModel, step: string, number: number): CallRef {
   };
 }
 
-function idsOf({ id, children }: TaskLineage): string[] {
-  return [id, ...children.flatMap(idsOf)];
-}
-
 function cancelEffect(state: TaskState): string {
   const { length } = listUnsettled(state);
   const undone = countOf(length, 'step');
@@ -248,6 +257,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
     !state.takenBack &&
     !facts.undo &&
     !isOfBatch;
+  const [resume] = listResumes(facts.family, id).filter(({ undoes }) => !undoes);
   const usage = usageOf(state);
   const close = (): void => setDialog(undefined);
   return (
@@ -264,6 +274,7 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
         ) : (
           <Badge {...taskLook(state)} />
         )}
+        {resume !== undefined && <span>resumed as {resume.id}</span>}
         <span class="faint">
           {duration(Math.max(0, until - began))}
           {usage.length > 0 && ` · ${formatUsage(usage)}`}
@@ -280,12 +291,17 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
           <CancelButton id={id} effect={cancelEffect(state)} />
         )}
         {live && mayBeUndone && <UndoButton id={id} onStart={(undo) => go(taskPath(undo))} />}
-        {live && overBudget && (
+        {resume !== undefined && (
+          <Link to={taskPath(resume.id)} class="button primary">
+            Open the resumed task
+          </Link>
+        )}
+        {live && !resume && overBudget && (
           <button type="button" class="primary" onClick={() => setDialog('resume')}>
             Resume with a larger budget
           </button>
         )}
-        {live && phase.kind === 'terminated' && needsResume(state) && (
+        {live && !resume && phase.kind === 'terminated' && needsResume(state) && (
           <Action
             kind="primary"
             run={async (key) => {

@@ -1,76 +1,50 @@
 /** All tasks: running ones first, then those that ended last. */
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
-import type { TaskSummary } from '../../../../client/task/list-tasks';
 import { fixSelection, isEmptySelection } from '../../../../core/task/selection';
 import { flagsOfSelection } from '../../../../format/selection-flags';
 import type { TaskPage } from '../../api';
+import { FILTER_NAMES, TASK_FILTERS } from '../../task-filters';
 import { CopyCommand } from '../changes/copy-command';
 import { RangeNote } from '../changes/range-note';
 import { SelectionForm, type TypedSelection, findProblem, pickSelection } from '../changes/selection-form';
-import { call } from '../data/call';
+import { localTime } from '../data/local-time';
 import { useQueryFields } from '../data/route';
-import { usePolled } from '../data/use-polled';
 import { useSettled } from '../data/use-settled';
+import { useTaskSearch } from '../data/use-task-search';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
 import { TaskList } from '../parts/task-list';
 
 const PAGE = 50;
-const INTERVAL = 2000;
-/** Time in ms between two parts of a search. */
-const SEARCH_PAUSE = 100;
-
-const FAILED: readonly TaskSummary['status'][] = ['failed', 'terminated', 'timedOut'];
-
-const SHOWN = {
-  all: ['All', () => true],
-  running: ['Running', ({ status }) => status === 'running'],
-  waiting: ['Waiting for you', ({ needsAttention }) => needsAttention !== undefined],
-  failed: ['Failed', ({ status }) => FAILED.includes(status)],
-  ended: ['Finished', ({ status }) => status !== 'running'],
-  batches: ['Batches', ({ kind }) => kind === 'batch'],
-} as const satisfies Record<string, readonly [string, (task: TaskSummary) => boolean]>;
-const FILTERS = Object.keys(SHOWN) as (keyof typeof SHOWN)[];
 
 export function TasksView(): JSX.Element {
   const [fields, setFields] = useQueryFields();
   const typed = fields['search'] ?? '';
   const search = useSettled(typed);
-  const shown = FILTERS.find((one) => one === fields['show']) ?? 'all';
+  const shown = FILTER_NAMES.find((one) => one === fields['show']) ?? 'all';
   const selection = pickSelection(fields);
   const isSelected = !isEmptySelection(selection);
   const problem = findProblem(selection);
   const [isOpen, setOpen] = useState(isSelected);
-  const [limit, setLimit] = useState(PAGE);
+  const limit = /^[1-9]\d{0,4}$/.test(fields['limit'] ?? '') ? Number(fields['limit']) : PAGE;
   const [round, setRound] = useState(0);
   const selected = JSON.stringify([selection, round]);
-  const unfinished = useRef('');
-  const read = async (): Promise<TaskPage | undefined> => {
-    if (problem !== undefined) return undefined;
-    const asked = `${selected} ${search}`;
-    const continues = unfinished.current === asked;
-    unfinished.current = asked;
-    const found = await call('tasks', { search, selection, limit, continues });
-    if (!found.searched?.canContinue && unfinished.current === asked) unfinished.current = '';
-    return found;
-  };
-  // A search or a selection may read all tasks, so it is polled only until it has ended.
-  const { value: latest, error } = usePolled<TaskPage | undefined>(
-    read,
-    `${selected} ${limit} ${search}`,
-    search === '' && !isSelected ? INTERVAL : pauseWhileSearching,
+  const { value: latest, error } = useTaskSearch(
+    problem === undefined ? { search, show: shown, selection, limit } : undefined,
+    round,
   );
   const select = (next: TypedSelection): void => {
     setFields({ ...next, search: typed, show: fields['show'] ?? '' });
     setRound(round + 1);
   };
   // While a search runs, the list stays as it is. The rows of another selection must not appear under its commands.
-  const kept = useRef({ selected, page: latest });
-  if (kept.current.selected !== selected) kept.current = { selected, page: undefined };
+  const listed = `${selected} ${shown}`;
+  const kept = useRef({ listed, page: latest });
+  if (kept.current.listed !== listed) kept.current = { listed, page: undefined };
   if (latest !== undefined && error === undefined) kept.current.page = latest;
   const { page } = kept.current;
-  const tasks = page?.tasks.filter(SHOWN[shown][1]) ?? [];
+  const tasks = page?.tasks ?? [];
   return (
     <main class="task-list">
       <header class="head">
@@ -90,20 +64,20 @@ export function TasksView(): JSX.Element {
       <div class="filters">
         <input
           type="search"
-          placeholder="Search goals and ids"
+          placeholder="Search goals, ids and errors"
           aria-label="Search tasks"
           value={typed}
           onInput={({ currentTarget }) => setFields({ ...fields, search: currentTarget.value })}
         />
         <div role="group" aria-label="Filter">
-          {FILTERS.map((one) => (
+          {FILTER_NAMES.map((one) => (
             <button
               key={one}
               type="button"
               aria-pressed={one === shown}
               onClick={() => setFields({ ...fields, show: one === 'all' ? '' : one })}
             >
-              {SHOWN[one][0]}
+              {TASK_FILTERS[one].label}
             </button>
           ))}
         </div>
@@ -129,23 +103,29 @@ export function TasksView(): JSX.Element {
       {page === undefined && error === undefined && problem === undefined && <p class="faint">Reading…</p>}
       {page?.searched && <Searched {...page.searched} more={page.more} hasFailed={error !== undefined} />}
       {page !== undefined && !page.searched && tasks.length === 0 && (
-        <Empty
-          among={page.more ? page.tasks.length : undefined}
-          searched={isSelected || search !== '' || shown !== 'all'}
-        />
+        <Empty searched={isSelected || search !== '' || shown !== 'all'} />
+      )}
+      {page?.readAt !== undefined && (
+        <p class="faint">This search is slow, so the list shows the tasks as of {localTime(page.readAt)}.</p>
       )}
       <TaskList tasks={tasks} />
+      {page !== undefined && search !== '' && (
+        <p class="faint">
+          The search covers ids, and the first 200 characters of goals and errors. It does not cover whole
+          inputs or results.
+        </p>
+      )}
       {page?.more === true && (
-        <button type="button" class="quiet" onClick={() => setLimit(limit + 4 * PAGE)}>
+        <button
+          type="button"
+          class="quiet"
+          onClick={() => setFields({ ...fields, limit: String(limit + 4 * PAGE) })}
+        >
           Show more
         </button>
       )}
     </main>
   );
-}
-
-function pauseWhileSearching(page: TaskPage | undefined): number | undefined {
-  return page?.searched?.canContinue ? SEARCH_PAUSE : undefined;
 }
 
 type SearchedProps = NonNullable<TaskPage['searched']> & {
@@ -189,21 +169,13 @@ function SelectionCommands({ selection, selected, isNarrowed }: SelectionCommand
       )}
       <p class="faint">
         Run the commands in the folder of your project. Since and Until limit the start time. A time without a
-        zone is in UTC. Apply again to refresh the list.
+        zone is in UTC.
       </p>
     </>
   );
 }
 
-/** `among`: the number of loaded tasks, if there are more. */
-function Empty({
-  searched,
-  among,
-}: {
-  readonly searched: boolean;
-  readonly among: number | undefined;
-}): JSX.Element {
-  if (among !== undefined) return <p class="empty">None of the first {among} tasks matches.</p>;
+function Empty({ searched }: { readonly searched: boolean }): JSX.Element {
   if (searched) return <p class="empty">No task matches.</p>;
   return (
     <p class="empty">
