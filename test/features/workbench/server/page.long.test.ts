@@ -491,7 +491,7 @@ browserTest('a batch shows its failed rows and their logs', async () => {
   });
   const page = await open(server.link(batch.id));
   await page.getByText('3 of 3 rows').waitFor();
-  await taskIs(page, 'completed');
+  await taskIs(page, '1 row failed');
   await checkAccessible(page);
   await page.getByRole('row', { name: 'T-2 is not a ticket' }).getByRole('link').click();
   await stepIs(page, 'answer', 'failed');
@@ -650,12 +650,12 @@ browserTest(
     }
     await press(page, 'Fork from here');
     await dialog.getByLabel('Change a step').selectOption('pay');
-    await dialog.getByRole('listitem').filter({ hasText: 'were not undone: pay, mail.' }).waitFor();
+    await dialog.getByRole('listitem').filter({ hasText: 'undone later' }).waitFor();
+    // The agent of `pay` and `mail` only reads, so there is no warning.
     expect(await dialog.getByRole('listitem').allInnerTexts()).toEqual([
       'Reuses the outputs of 1 completed step: quote.',
       'Runs 4 steps: room, pay, mail, ship.',
       'Repeats steps that were undone later: room.',
-      expect.stringContaining('were not undone: pay, mail.'),
     ]);
     await press(page, 'Start the fork');
     await page.waitForURL(/trip\.fork-1/);
