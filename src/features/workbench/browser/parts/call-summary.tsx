@@ -26,16 +26,18 @@ export function CallSummary({ turn, tool, error }: CallSummaryProps): JSX.Elemen
 
 /** Only the records of the turn show whether the tool has begun. Without them, it may have. */
 function UnfinishedCall({ turn, tool }: Omit<CallSummaryProps, 'error'>): JSX.Element {
-  const { value: calls = [] } = usePolled(
+  const { value: calls, error } = usePolled(
     async () => (turn === undefined ? [] : call('calls', { id: turn, step: ANSWER_STEP })),
     turn ?? '',
   );
-  const tries = calls.filter(({ kind, name }) => kind === 'tool' && name === tool);
+  const tries = calls?.filter(({ kind, name }) => kind === 'tool' && name === tool) ?? [];
   const hasNotRun = tries.length > 0 && tries.every(({ notRun }) => notRun);
   return (
     <>
       Stopped <code>{tool}</code>{' '}
-      <span class={hasNotRun ? 'faint' : 'warning'}>{hasNotRun ? '(not run)' : '(may have run)'}</span>
+      {(calls ?? error) && (
+        <span class={hasNotRun ? 'faint' : 'warning'}>{hasNotRun ? '(not run)' : '(may have run)'}</span>
+      )}
     </>
   );
 }
