@@ -11,7 +11,7 @@ const PIECE_LENGTH = 64 * 1024;
 
 interface RowDetails {
   readonly scoreOf: ScoreOf;
-  /** By the number in the id of the row. */
+  /** The key is the number in the id of the row. */
   readonly undos: ReadonlyMap<number, UndoStatus>;
 }
 
