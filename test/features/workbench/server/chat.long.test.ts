@@ -77,7 +77,7 @@ import { api, bank, cadre, gates, press, restartServer, say, server } from './ch
     await page.getByText('May the tool refund run').waitFor();
     await checkAccessible(page);
     await press(page, 'Stop');
-    await page.getByText('Stopped', { exact: true }).waitFor();
+    await page.getByText('Stopped refund (not run)').waitFor();
     expect(bank).toEqual(['refund sofa {}', 'undo sofa']);
     await press(page, 'Answer again');
     await page.getByText('May the tool refund run').waitFor();

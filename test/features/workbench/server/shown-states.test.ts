@@ -17,9 +17,12 @@ import { type ServerCadre, startServerCadre } from '../../../support/server-cadr
 
 const input = z.object({ item: z.string() });
 const declined = new Set<string>();
+let isHanging = false;
 
-/** Calls the tool that the message names, and then answers. */
+/** Calls the tool that the message names, and then answers. It never answers the message `hang`. */
 const model = ScriptedModel.imitate('openai/gpt-6-luna', ({ messages }) => {
+  isHanging = messages.at(-1)?.text === 'hang';
+  if (isHanging) return new Promise<never>(() => undefined);
   const name = /book|refund|mail/.exec(messages.findLast(({ role }) => role === 'user')?.text ?? '')?.[0];
   if (name === undefined || messages.at(-1)?.role === 'tool') return 'Done';
   return { kind: 'answer', text: '', toolCalls: [{ name, input: { item: 'lamp' } }] };
@@ -172,6 +175,25 @@ test('the preview of a fork warns only of effects that were not undone', async (
     await page.locator('.side-by-side .badge', { hasText: 'undone' }).waitFor();
   });
 
+  test('the table of a batch marks a row when it is undone', async () => {
+    const { id } = await cadre.client.batch({ task: 'errand', id: randomUUID(), rows: [{ item: 'book' }] });
+    await ended(id);
+    await api.undo({ id });
+    const page = await visit(`/tasks/${id}`);
+    await page.locator('td.state .badge.undone').waitFor();
+    expect(await page.locator('td.state').innerText()).not.toContain('completed');
+  });
+
+  test('a chat shows the cost of a stopped model call as an estimate', async () => {
+    const page = await visit(`/chat/${makeChatId('lead')}`);
+    await page.getByLabel('Message', { exact: true }).fill('hang');
+    await press(page, 'Send');
+    await until(() => isHanging);
+    await page.getByRole('button', { name: 'Stop' }).press('Enter');
+    await page.getByText('Stopped', { exact: true }).waitFor();
+    expect(await page.locator('li.assistant').innerText()).toContain('about $');
+  });
+
   test('a filter covers the tasks after the first page, and Back keeps the length of the list', async () => {
     declined.add('fraud');
     await runErrand('old-one', 'fraud');
@@ -240,7 +262,8 @@ test('the preview of a fork warns only of effects that were not undone', async (
     await page.getByText('Done', { exact: true }).nth(1).waitFor();
     await askForRefund();
     await page.getByRole('button', { name: 'Stop' }).press('Enter');
-    await page.getByText('Stopped refund').waitFor();
+    await page.getByText('Stopped refund (not run)').waitFor();
+    expect(await page.getByText('The context of this message was empty').count()).toBe(0);
 
     const { key } = await api.chatHistory({ id });
     await visit(`/threads/${key}`);

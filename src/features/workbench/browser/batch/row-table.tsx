@@ -12,7 +12,7 @@ import { usePolled } from '../data/use-polled';
 import { useSettled } from '../data/use-settled';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
-import { Badge, type Tone } from '../parts/tone';
+import { Badge, type Tone, summaryLook } from '../parts/tone';
 import { rowTaskId } from '../../../../core/task/rows';
 import { countOf } from '../../../../core/text/count-of';
 
@@ -55,18 +55,22 @@ export function RowTable({ id, batch, evaluation }: RowTableProps): JSX.Element 
   const { value: latest, error } = usePolled(
     (signal) => call('rows', { id, from, shown, search }, signal),
     `${from} ${filter} ${isRunning ? '' : `${completed} ${failed} ${JSON.stringify(evaluation)}`}`,
-    isRunning ? INTERVAL : undefined,
+    isRunning || batch.undo ? INTERVAL : undefined,
   );
   // The rows stay while the next ones are read.
   const kept = useRef(latest);
   if (latest !== undefined) kept.current = latest;
   const page = kept.current;
   const next = latest?.next;
+  // The rows of a running batch can be newer than its counts.
+  const countRows = (state: TableRow['state'], counted: number): number =>
+    Math.max(counted, page?.rows.filter((one) => one.state === state).length ?? 0);
+  const ended = { completed: countRows('completed', completed), failed: countRows('failed', failed) };
   const choices: readonly (readonly [Shown, string, number])[] = [
     ['all', 'All', rows],
-    ['completed', 'Completed', completed],
-    ['failed', 'Failed', failed],
-    ['open', 'Not ended', rows - completed - failed],
+    ['completed', 'Completed', ended.completed],
+    ['failed', 'Failed', ended.failed],
+    ['open', 'Not ended', Math.max(0, rows - ended.completed - ended.failed)],
     ...(missed === undefined ? [] : [['missed', 'Score below 1', missed] as const]),
   ];
   return (
@@ -152,7 +156,9 @@ function Table({ id, rows }: { readonly id: string; readonly rows: readonly Tabl
                 <Link to={taskPath(rowTaskId(id, one.number))}>{one.row}</Link>
               </th>
               <td class="state">
-                <Badge {...STATES[one.state]} />
+                <Badge
+                  {...(one.undo ? summaryLook({ status: 'completed', undo: one.undo }) : STATES[one.state])}
+                />
                 {one.outdated && <span class="warning"> outdated</span>}
                 {one.warnings !== undefined && (
                   <span class="warning"> {countOf(one.warnings, 'warning')}</span>

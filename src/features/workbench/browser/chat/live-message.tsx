@@ -3,10 +3,11 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { FailureInfo } from '../../../../core/errors/failures';
 import { countOf } from '../../../../core/text/count-of';
+import { UNFINISHED_TOOL } from '../../../../core/thread/message';
 import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reason';
 import { WAIT_REASONS } from '../../../../core/thread/wait-reason';
 import { MICRO } from '../../../../core/budget/usage';
-import { dollars } from '../../../../format/usage';
+import { formatCost } from '../../../../format/usage';
 import { CHAT_ROUTE } from '../../chat-api';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
@@ -36,7 +37,7 @@ interface LiveMessageProps {
 
 export function LiveMessage({ chat, message, agent, transient, children }: LiveMessageProps): JSX.Element {
   const { id, role, metadata = {} } = message;
-  const { status, tokens = 0, cost = 0, undone = [], notice, waitsFor } = metadata;
+  const { status, tokens = 0, cost = 0, unseen = 0, undone = [], notice, waitsFor } = metadata;
   const stopReason = readStopReason(metadata);
   const asks = status === 'waiting' && message === chat.lastMessage && chat.status === 'ready';
   // The messages of the handler do not have the failure of a turn.
@@ -53,6 +54,7 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
             key={index}
             chat={chat}
             call={part}
+            turn={id}
             asks={asks}
             isUndone={undone.includes(part.toolCallId)}
           />
@@ -104,7 +106,7 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
           {tokens > 0 && (
             <span>
               {countOf(tokens, 'token')}
-              {cost > 0 && ` · ${dollars(Math.round(cost * MICRO))}`}
+              {cost > 0 && ` · ${formatCost([{ microUsd: Math.round(cost * MICRO), unseen }])}`}
             </span>
           )}
           {children}
@@ -123,7 +125,11 @@ function mayLackContext(
   const hasError =
     (failure && !UNRELATED_TO_CONTEXT.test(failure.type)) ||
     answer.parts.some(
-      (part) => isCall(part) && part.providerExecuted === true && part.state === 'output-error',
+      (part) =>
+        isCall(part) &&
+        part.providerExecuted === true &&
+        part.state === 'output-error' &&
+        part.errorText !== UNFINISHED_TOOL,
     );
   const asked = hasError ? messages[messages.indexOf(answer) - 1] : undefined;
   return asked?.role === 'user' && Object.keys(asked.metadata?.context ?? {}).length === 0;

@@ -20,7 +20,7 @@ interface ToolCallProps extends CallProps {
   readonly asks: boolean;
   readonly isUndone: boolean;
   /** The task of the answer. */
-  readonly turn?: string;
+  readonly turn: string;
 }
 
 const QUESTIONS_INTERVAL = 3000;
