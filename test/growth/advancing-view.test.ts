@@ -114,7 +114,7 @@ test('an advanced view has the same writes as one that is built from the start',
     const team = Replica.create('team');
     team.knowledge.map('map').set('k0', 'saved');
     team.knowledge.set('set').add('k0');
-    const context = { user: 'ada' } as TaskContext;
+    const context = { user: 'ada' } as unknown as TaskContext;
     await callTask('play', seed, { config, knowledge: team, context, artifacts: new MemoryArtifacts() });
   }
 

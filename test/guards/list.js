@@ -2582,6 +2582,27 @@ const PATTERNS = [
     },
   },
   {
+    title: 'election: a task without leader agents does not wake it',
+    file: 'src/assembly/worker-activities.ts',
+    text: "options.roles?.includes('leader') === true",
+    replacement: "options.roles?.includes('leader') === false",
+    test: {
+      file: 'test/server/election/sleep.test.ts',
+      title: 'gets the latest term, and does not wake the election',
+    },
+  },
+  {
+    title: 'election: the end of a term is not encrypted',
+    file: 'src/workers/election/lead-and-report.ts',
+    text: 'const workflowId = electionId(cadre);',
+    replacement: 'const workflowId = electionId(`${cadre}-other`);',
+    test: {
+      file: 'test/server/election/encrypted.test.ts',
+      title:
+        'a leader reports a higher term and a sleep in clear text, also after the SDK has given its term up',
+    },
+  },
+  {
     title: 'breaker: an open one stops the call',
     file: 'src/activities/breaker/guard.ts',
     text: "if (admission.kind === 'refused') throw refusalError(key, admission, attempt);",

@@ -30,6 +30,7 @@ export function addDot(context: CausalContext, [replica, counter]: Dot): void {
   const intervals = context.get(replica);
   if (intervals === undefined) context.set(replica, [counter, counter]);
   else if (intervals.at(-1) === counter - 1) intervals[intervals.length - 1] = counter;
+  else if ((intervals.at(-1) ?? 0) < counter) intervals.push(counter, counter);
   else if (!isIn(intervals, counter)) context.set(replica, merged(intervals, [counter, counter]));
 }
 

@@ -1,6 +1,7 @@
 /** Converts knowledge to and from JSON for messages, checkpoints and files. */
 import { type CadreError, inputInvalid } from '../errors/failures';
 import { isRecord } from '../values/json';
+import { type Authors, collectAuthors, removeAuthor, restoreAuthors } from './authors';
 import { type CausalContext, covers, unionOf, without } from './causal-context';
 import { isJson } from './collection';
 import { type Knowledge, type Place, eachKey, noKnowledge } from './knowledge';
@@ -22,21 +23,26 @@ export interface KnowledgeJson {
   /** Absent if nothing is left out. */
   readonly leftOut?: ContextJson;
   readonly reach: Knowledge['reach'];
+  /** The dots of the entries that each agent has written. Absent if no entry has an author. */
+  readonly authors?: Readonly<Record<string, ContextJson>>;
 }
 
 /** Intervals by replica: `[from, to, from, to ...]`. */
 export type ContextJson = Readonly<Record<string, readonly number[]>>;
 
 /** Returns knowledge as JSON. Equal knowledge gives the same JSON, because the fields are sorted. */
-export function encodeKnowledge({ context, crdts, replaced, leftOut, reach }: Knowledge): KnowledgeJson {
+export function encodeKnowledge(knowledge: Knowledge): KnowledgeJson {
+  const { context, crdts, replaced, leftOut, reach } = knowledge;
+  const authors = collectAuthors(knowledge);
   return {
     context: encodeContext(unionOf(context, leftOut)),
     crdts: sorted(crdts, (named) =>
-      sorted(named, (entries: Entries) => sorted(entries, (siblings) => siblings)),
+      sorted(named, (entries: Entries) => sorted(entries, (siblings) => siblings.map(removeAuthor))),
     ),
     ...(replaced.size === 0 ? {} : { replaced: encodeContext(replaced) }),
     ...(leftOut.size === 0 ? {} : { leftOut: encodeContext(leftOut) }),
     reach,
+    ...(authors.size === 0 ? {} : { authors: sorted(authors, encodeContext) }),
   };
 }
 
@@ -47,17 +53,19 @@ export function encodeContext(context: CausalContext): ContextJson {
 /** Reads knowledge from JSON. Throws InputInvalid. `what` is the field's name in the message. */
 export function decodeKnowledge(json: unknown, what: string): Knowledge {
   if (!isRecord(json)) throw invalid(what, 'an object with knowledge', json);
-  const { context, crdts, replaced = {}, leftOut = {}, reach } = json;
+  const { context, crdts, replaced = {}, leftOut = {}, reach, authors = {} } = json;
   if (reach !== 'keys' && reach !== 'all') throw invalid(`${what}.reach`, 'keys or all', reach);
   const left = decodeContext(leftOut, `${what}.leftOut`);
   const seen = without(decodeContext(context, `${what}.context`), left);
   const gone = without(decodeContext(replaced, `${what}.replaced`), seen);
   const knowledge: Knowledge = { ...noKnowledge(reach), context: seen, leftOut: left, replaced: gone };
+  const written = decodeAuthors(authors, `${what}.authors`);
   for (const [type, named] of fields(crdts, `${what}.crdts`)) {
     if (!isCrdtName(type)) throw invalid(`${what}.crdts`, `one of ${CRDT_NAMES.join(', ')}`, type);
     for (const [name, keys] of fields(named, `${what}.crdts.${type}`)) {
       const entries = decodeEntries(keys, type, knowledge, `${what}.crdts.${type}.${name}`);
       if (entries.size === 0) continue;
+      if (written.size > 0) restoreAuthors(entries, written);
       knowledge.crdts.set(type, knowledge.crdts.get(type) ?? new Map());
       knowledge.crdts.get(type)?.set(name, entries);
     }
@@ -111,10 +119,16 @@ function decodeEntries(json: unknown, type: CrdtName, { context, reach }: Knowle
   return entries;
 }
 
+function decodeAuthors(json: unknown, what: string): Authors {
+  return new Map(
+    fields(json, what).map(([author, dots]) => [author, decodeContext(dots, `${what}.${author}`)]),
+  );
+}
+
 function decodeSiblings(json: unknown, context: CausalContext, what: string): readonly Sibling[] {
   if (!Array.isArray(json)) throw invalid(what, 'a list', json);
   const siblings = json.map((one: unknown) => {
-    if (!isSibling(one)) throw invalid(what, '[replica, counter, ms, logical, value, term?, author?]', one);
+    if (!isSibling(one)) throw invalid(what, '[replica, counter, ms, logical, value, term?]', one);
     if (!covers(context, one[0], one[1])) throw invalid(what, 'a write that the context contains', one);
     return one;
   });
