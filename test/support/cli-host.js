@@ -78,6 +78,7 @@ const hooks = Module.registerHooks({
       ? { url: 'data:text/javascript,export default process', shortCircuit: true }
       : next(name, context),
 });
+// oxlint-disable-next-line import/no-unassigned-import -- The module must load while the hook is registered.
 require('commander');
 hooks.deregister();
 
