@@ -4,6 +4,7 @@
  *
  * 1. The task asks an attempt to store its delivered calls, a block at a time. Later requests name that artifact.
  * 2. The state stays the source of truth. If a stored call differs from it, the request has all calls again.
+ *    The same applies after a person's retry, so a lost block does not end the task.
  */
 import type { ActRequest } from '../task/activity-payloads';
 import type { CallRecord, StoredCalls } from './types';
