@@ -187,14 +187,14 @@ describe('the result of a delegate', () => {
       booker: ['book', 'seat', 'pay', 'room', 'obey_me', 'seat'],
     });
     const counts = 'book: 1 failed. seat: 2 done. pay: 1 refused. room: 1 failed. other tools: 1 failed';
-    const account = `[${UNDONE}: room. ${STAYS}: seat (2 calls). ${UNKNOWN}: book.]`;
+    const account = `[${UNDONE}: booker--room. ${STAYS}: booker--seat (2 calls). ${UNKNOWN}: book.]`;
     expect(result).toBe(claim('booker', `[booker had calls that did not succeed. ${counts}.] ${account}`));
   });
 
   test('reports the delegates of that delegate', async () => {
     const { result } = await play({ lead: ['manager'], manager: ['clerk', 'lost'], clerk: CUT_OFF });
     const own = '[manager had calls that did not succeed. clerk: 1 done. lost: 1 failed.]';
-    const account = `[${STAYS}: seat. ${UNKNOWN}: lost.]`;
+    const account = `[${STAYS}: clerk--seat. ${UNKNOWN}: lost.]`;
     expect(result).toBe(claim('manager', `${own} [clerk, working for manager, ${CUT_OFF_END} ${account}`));
   });
 
@@ -297,7 +297,7 @@ describe("with onFailure: 'return'", () => {
     ['row', ({ map }) => map(row, [{}])],
   ])('the model of a %s gets the account of the failed work', async (_name, body) => {
     await play({ lead: ['manager'], manager: ['seat', 'mail', REFUSED] }, body);
-    expect(splitReportLine(lastRead() ?? '')[1]).toBe(`\n[${UNDONE}: seat. ${STAYS}: mail.]`);
+    expect(splitReportLine(lastRead() ?? '')[1]).toBe(`\n[${UNDONE}: manager--seat. ${STAYS}: mail.]`);
   });
 
   test('the account of a late undo stays as the model has read it, and a skipped one stays for its caller', async () => {
@@ -314,8 +314,8 @@ describe("with onFailure: 'return'", () => {
       .filter(({ request }) => /^(lead|chief)/.test(request.system))
       .flatMap(({ request }) => request.messages.find(({ role }) => role === 'tool')?.text ?? [])
       .map((text) => text.slice(text.lastIndexOf('[')));
-    const late = '[These calls are still to be undone, so do not rely on them: lease.]';
-    expect(lines).toEqual([late, late, `[${STAYS}: lease.]`]);
+    const late = '[These calls are still to be undone, so do not rely on them: manager--lease.]';
+    expect(lines).toEqual([late, late, `[${STAYS}: manager--lease.]`]);
   });
 
   test("the model gets the failure of the delegate's own daily budget", async () => {

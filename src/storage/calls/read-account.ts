@@ -2,7 +2,6 @@
 import type { Account } from '../../core/delegation/account';
 import type { WorkSource } from '../../core/delegation/types';
 import { isCadreError } from '../../core/errors/failures';
-import { shortAgentName } from '../../core/naming/tool-agent';
 import { assertNever, valueAt } from '../../core/values/json';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { CallJournal } from './call-journal';
@@ -34,11 +33,9 @@ export async function readAccount(sources: readonly WorkSource[], store: CallSto
 
 async function readItems(source: WorkSource, store: CallStore): Promise<Item[]> {
   const { agent, fate, action, unrecorded } = source;
-  // A model knows the step of a tool only by the tool's name.
-  const name = shortAgentName(agent);
-  const unknown: Item = { fate: 'unknown', name };
+  const unknown: Item = { fate: 'unknown', name: agent };
   if (action === undefined) {
-    const known: Item[] = fate ? [{ fate: fate === 'undoable' ? 'stays' : fate, name }] : [];
+    const known: Item[] = fate ? [{ fate: fate === 'undoable' ? 'stays' : fate, name: agent }] : [];
     return unrecorded ? [...known, unknown] : known;
   }
   try {

@@ -27,7 +27,7 @@ describe('the caller of a failed delegate', () => {
       lead: ['clerk'],
       clerk: ['search seat mail mail:Oslo', 'mail:lost', 'crash'],
     });
-    expect(lastLine()).toBe(`[${UNDONE}: seat. ${STAYS}: mail (2 calls). ${UNKNOWN}: mail.]`);
+    expect(lastLine()).toBe(`[${UNDONE}: clerk--seat. ${STAYS}: mail (2 calls). ${UNKNOWN}: mail.]`);
     expect(model.read()).toMatch(/failed: Broken\n[^\n]*$/);
   });
 
@@ -86,7 +86,9 @@ test('the caller of a replaced delegate reads the work of both agents', async ()
   const skills = ['travel'];
   const moves = { lead: ['clerk'], clerk: ['seat mail', 'crash'], backup: ['seat mail'] };
   await play(leadOf(makeAgent('clerk', { skills })), moves, makeAgent('backup', { skills }));
-  expect(lastLine()).toBe(`[backup took over from clerk.] [${UNDONE}: seat. ${STAYS}: mail, seat.]`);
+  expect(lastLine()).toBe(
+    `[backup took over from clerk.] [${UNDONE}: clerk--seat. ${STAYS}: mail, backup--seat.]`,
+  );
 });
 
 test('a delegate that remembers reads once what stays of its failed call', async () => {

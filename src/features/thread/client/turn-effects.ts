@@ -6,7 +6,7 @@ import type { TaskSource } from '../../../client/task/task-source';
 import { describeResumes } from '../../../client/task/undo-status';
 import { callersOf } from '../../../core/delegation/call-tree';
 import { isRefusalMessage } from '../../../core/delegation/classify-call';
-import { isToolAgentName, shortAgentName } from '../../../core/naming/tool-agent';
+import { isToolAgentName } from '../../../core/naming/tool-agent';
 import { assertNever, isRecord } from '../../../core/values/json';
 import { truncate } from '../../../core/text/one-line';
 import type { Step } from '../../../core/task/plan';
@@ -179,7 +179,7 @@ async function describeStep(
   if (!isRecord(input) || !isToolAgentName(agent) || typeof input['toolCallId'] !== 'string')
     return describeCall({ tool: agent, input, output });
   return describeCall({
-    tool: call?.tool ?? shortAgentName(agent),
+    tool: call?.tool ?? agent,
     input: input['input'],
     output: isRecord(output) ? output['output'] : undefined,
   });
