@@ -194,6 +194,7 @@ export class TeamThreads {
       'model',
     );
     const oldest = entry && (await transcript.entry(entry.state.first ?? 1).read());
+    const { notice } = sent;
     const summary: ThreadSummary = {
       id: sent.thread,
       ...omitUndefined({ title: await new Titles(artifacts, key).read() }),
@@ -201,7 +202,8 @@ export class TeamThreads {
       state: running === undefined ? await this.readEndedState(turn, failure) : await this.stateOf(running),
       turns: ended,
       first: cellOf(oldest?.messages[0]?.text ?? sent.text),
-      last: cellOf(sent.text),
+      // The text of a notice is written for the model.
+      last: cellOf(notice ? `Notice of the job ${notice.name}: ${notice.status}` : sent.text),
       ...sumCost(costs),
     };
     return { summary, turn };

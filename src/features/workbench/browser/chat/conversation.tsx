@@ -49,7 +49,10 @@ export function Conversation({
 }: ConversationProps): JSX.Element {
   const [jobs, setJobs] = useState<readonly ChatJob[]>([]);
   const [waiting, setWaiting] = useState<readonly Message[]>([]);
-  const [draft, setDraft] = useKept(`chat ${chat.id}`, EMPTY_DRAFT, omitFiles);
+  const [next, setNext] = useKept(`chat ${chat.id}`, EMPTY_DRAFT, omitFiles);
+  const [edit, setEdit] = useKept(`chat edit ${chat.id}`, EMPTY_DRAFT, omitFiles);
+  // The next message returns to the field after an edit.
+  const [draft, setDraft] = edit.replaces === undefined ? [next, setNext] : [edit, setEdit];
   const [refusal, setRefusal] = useState<Error>();
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -67,6 +70,8 @@ export function Conversation({
   const isOpen = isBusy || status === 'waiting' || status === 'running' || waiting.length > 0;
   const canSend =
     !(isBusy && draft.replaces !== undefined) && problem === undefined && agent.obstacle === undefined;
+  // After an approval or the output of a tool, the last message is the earlier part of the answer.
+  const hasNoAnswer = chat.status === 'submitted' || last?.role === 'user' || last?.parts.length === 0;
   const mayAsk = isBusy || jobs.length > 0;
   const { value: questions = [], reload } = usePolled(
     async () => (mayAsk ? call('chatQuestions', { id }) : []),
@@ -131,7 +136,7 @@ export function Conversation({
                       type="button"
                       class="quiet"
                       disabled={isBusy}
-                      onClick={() => setDraft(toDraft(message))}
+                      onClick={() => setEdit(toDraft(message))}
                     >
                       Edit
                     </button>
@@ -153,7 +158,7 @@ export function Conversation({
               );
             })}
           </ol>
-          {isBusy && !waitsFor && (last?.role === 'user' || last?.parts.length === 0) && <Sending />}
+          {isBusy && !waitsFor && hasNoAnswer && <Sending />}
           {waiting.map((message) => (
             <p key={message.id} class="faint" role="status">
               Waiting for its turn: {visibleText(readText(message))}

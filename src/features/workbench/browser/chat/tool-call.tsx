@@ -1,8 +1,8 @@
 /** A call in an answer. The developer approves it here, or types the output of a browser tool. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { call as callServer } from '../data/call';
+import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
 import { jsonProblem } from '../data/json-problem';
 import { Action } from '../parts/action';
@@ -13,14 +13,14 @@ import { type Call, type Chat, needsOutput } from './open-chat';
 interface CallProps {
   readonly chat: Chat;
   readonly call: Call;
+  /** The task of the answer. */
+  readonly turn: string;
 }
 
 interface ToolCallProps extends CallProps {
   /** True if the answer waits for the developer. */
   readonly asks: boolean;
   readonly isUndone: boolean;
-  /** The task of the answer. */
-  readonly turn: string;
 }
 
 const QUESTIONS_INTERVAL = 3000;
@@ -35,8 +35,8 @@ const VERBS: Readonly<Record<Exclude<Call['state'], 'output-error'>, string>> = 
 
 export function ToolCall({ chat, call, asks, isUndone, turn }: ToolCallProps): JSX.Element {
   if (asks && call.state === 'approval-requested')
-    return <Approval key={call.approval.id} chat={chat} call={call} id={call.approval.id} />;
-  if (asks && needsOutput(call)) return <BrowserOutput chat={chat} call={call} />;
+    return <Approval key={call.approval.id} chat={chat} call={call} turn={turn} id={call.approval.id} />;
+  if (asks && needsOutput(call)) return <BrowserOutput chat={chat} call={call} turn={turn} />;
   const { state, input, output, errorText } = call;
   return (
     <details class="tool">
@@ -55,8 +55,8 @@ export function ToolCall({ chat, call, asks, isUndone, turn }: ToolCallProps): J
   );
 }
 
-function Approval({ chat, call, id }: CallProps & { readonly id: string }): JSX.Element {
-  const [reason, setReason] = useState('');
+function Approval({ chat, call, turn, id }: CallProps & { readonly id: string }): JSX.Element {
+  const [reason, setReason] = useKept(`reason ${turn} ${id}`, '');
   // The question also says why the call asks, for example because of untrusted text.
   const { value: questions } = usePolled(
     () => callServer('chatQuestions', { id: chat.id }),
@@ -94,8 +94,9 @@ function Approval({ chat, call, id }: CallProps & { readonly id: string }): JSX.
   );
 }
 
-function BrowserOutput({ chat, call }: CallProps): JSX.Element {
-  const [text, setText] = useState('');
+function BrowserOutput({ chat, call, turn }: CallProps): JSX.Element {
+  // The text stays after its button, because the outputs of an answer are sent together with the last one.
+  const [text, setText] = useKept(`output ${turn} ${call.toolCallId}`, '');
   const problem = jsonProblem(text);
   const tool = readName(call);
   const respond = async (
@@ -122,14 +123,14 @@ function BrowserOutput({ chat, call }: CallProps): JSX.Element {
       <div class="actions">
         <Action
           kind="primary"
-          subject={`${chat.lastMessage?.id} ${call.toolCallId} output`}
+          subject={`${turn} ${call.toolCallId} output`}
           disabled={problem !== undefined}
           run={() => respond({ output: JSON.parse(text) })}
         >
           Return the output
         </Action>
         <Action
-          subject={`${chat.lastMessage?.id} ${call.toolCallId} error`}
+          subject={`${turn} ${call.toolCallId} error`}
           disabled={text.trim() === ''}
           run={() => respond({ state: 'output-error', errorText: text })}
         >

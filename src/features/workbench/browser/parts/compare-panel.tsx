@@ -8,6 +8,7 @@ import { firstDivergence } from '../../../../core/event-log/diff';
 import { findParent, listFamily, listResumes } from '../data/lineage';
 import { stateDifferences } from '../data/state-differences';
 import type { TaskModel } from '../data/task-model';
+import { useKept } from '../data/use-kept';
 import { useTask } from '../data/use-task';
 import { useUndo } from '../data/use-undo';
 import { Differences } from './differences';
@@ -25,7 +26,7 @@ export function ComparePanel({ model, at, family }: ComparePanelProps): JSX.Elem
   const relatives = listFamily(family).flatMap(({ id }) => (id === model.id ? [] : [id]));
   // A fork is compared with its original at first.
   const original = findParent(family, model.id)?.id ?? '';
-  const [other, setOther] = useState(original);
+  const [other, setOther] = useKept(`compare ${model.id}`, original);
   return (
     <section class="compare" aria-label="Compare">
       {relatives.length > 0 && (

@@ -6,12 +6,14 @@ import { duration } from '../../../../format/units';
 import { addsCall, whoOf } from '../../../../format/event';
 import { displayStep } from '../../../../core/naming/display-names';
 import { listEventNotes } from '../../../../format/notes';
+import { useKept } from '../data/use-kept';
 
 const ROW_HEIGHT = 30;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */
 const SPARE_ROWS = 20;
 
 interface LogListProps {
+  readonly id: string;
   readonly events: readonly LoggedTaskEvent[];
   readonly words: readonly string[];
   /** Number of the shown event. */
@@ -21,8 +23,8 @@ interface LogListProps {
   readonly onChange: (at: number) => void;
 }
 
-export function LogList({ events, words, at, step, onChange }: LogListProps): JSX.Element {
-  const [search, setSearch] = useState('');
+export function LogList({ id, events, words, at, step, onChange }: LogListProps): JSX.Element {
+  const [search, setSearch] = useKept(`log search ${id}`, '');
   const frame = useRef<HTMLDivElement>(null);
   const [top, setTop] = useState(0);
   const height = useHeight(frame);

@@ -15,6 +15,8 @@ interface MessageCardProps {
 /** A form that sends the message for which a task waits. */
 export function MessageCard({ model, name, until }: MessageCardProps): JSX.Element {
   const [text, setText] = useKept(`message ${model.id} ${name}`, '');
+  // The task checks a message after it has arrived.
+  const [sent, setSent] = useKept(`sent message ${model.id} ${name}`, '');
   const json = text.trim() || 'null';
   const problem = jsonProblem(json);
   const last = model.events.findLast(
@@ -25,6 +27,7 @@ export function MessageCard({ model, name, until }: MessageCardProps): JSX.Eleme
   const isUnread = last?.type === 'messageArrived';
   const send = async (key: string): Promise<void> => {
     await change('send', key, { id: model.id, name, data: JSON.parse(json) as unknown });
+    setSent(text);
     setText('');
   };
   return (
@@ -50,6 +53,11 @@ export function MessageCard({ model, name, until }: MessageCardProps): JSX.Eleme
         <Action kind="primary" disabled={problem !== undefined || isUnread} run={send}>
           Send the message
         </Action>
+        {last?.type === 'messageRejected' && sent !== '' && text === '' && (
+          <button type="button" onClick={() => setText(sent)}>
+            Edit your last message
+          </button>
+        )}
         {isUnread && <span class="faint">A message has arrived. The task has not read it yet.</span>}
       </div>
     </article>

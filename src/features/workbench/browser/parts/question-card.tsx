@@ -74,7 +74,9 @@ function Answer({ task: id, question, onAnswer }: AnswerProps): JSX.Element {
       {question.kind === 'question' && <Conditions from={question.from} until={question.until} />}
       {error !== undefined && <Failure failure={error} />}
       {asked?.kind === 'approval' && <Value exact value={asked.input} />}
-      {asked?.kind === 'question' && asked.about !== undefined && <Value value={asked.about} />}
+      {asked?.kind === 'question' && asked.about !== undefined && (
+        <Value exact={asked.purpose === 'toolApproval'} value={asked.about} />
+      )}
       <div class="fields">
         <label>
           Your name

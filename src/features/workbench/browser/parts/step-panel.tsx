@@ -4,7 +4,7 @@ import type { PendingStep } from '../../../../client/task/task-description';
 import type { Decision } from '../../../../core/event-log/decision';
 import type { Stored } from '../../../../core/values/stored';
 import type { AgentStep, Step } from '../../../../core/task/plan';
-import { type TaskState, actorOf, planStep, stepState } from '../../../../core/event-log/state';
+import { type TaskState, actorOf, planStep, rootOfStep, stepState } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
 import { addUsage } from '../../../../core/budget/usage';
 import type { Refusal } from '../../../../core/breaker/refusal';
@@ -31,6 +31,9 @@ import { CallList, SelectedCall } from './step-calls';
 import { displayAgent, displayStep } from '../../../../core/naming/display-names';
 import type { ErrorPlaces } from '../../../../format/error-places';
 import { StepFailure } from './run-failure';
+import { mapBatchId } from '../../../../core/delegation/map';
+import { taskPath } from '../data/route';
+import { Link } from './link';
 
 const STOP_EFFECT =
   'The call and its own calls are stopped and undone. Its caller gets a failure, and the other steps continue. If code does not catch that failure, the task fails.';
@@ -85,6 +88,13 @@ export function StepPanel({ model, state, step, trace, places, live, onTry }: St
         </button>
       </header>
       {planned !== undefined && <p class="instruction">{planned.instruction}</p>}
+      {planned?.map !== undefined && (
+        <p>
+          <Link to={taskPath(mapBatchId(planned.map, { root: rootOfStep(state, step), step }))}>
+            Open the rows
+          </Link>
+        </p>
+      )}
       {listStepNotes(state, step).map((note) => (
         <p key={note} class="caution">
           {note}

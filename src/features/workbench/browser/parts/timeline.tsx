@@ -5,6 +5,7 @@ import { truncate } from '../../../../core/text/one-line';
 import type { TimelineSpan } from '../../../../core/timeline/span';
 import { spanCost, spanDuration, spanLength, spanName, spanOutcome } from '../../../../format/timeline';
 import type { TaskModel } from '../data/task-model';
+import { useKept } from '../data/use-kept';
 import { useNow } from '../data/use-now';
 import type { TaskState } from '../../../../core/event-log/state';
 import { Sign, type Tone, stepLook } from './tone';
@@ -39,7 +40,7 @@ export function Timeline({ model, state, at, trace, places }: TimelineProps): JS
   const { id, events } = model;
   const task = trace.rows[0]?.span;
   const now = useNow(task?.outcome === 'running');
-  const [search, setSearch] = useState('');
+  const [search, setSearch] = useKept(`timeline search ${id}`, '');
   const [range, setRange] = useState<readonly [from: number, to: number]>();
   const list = useRef<HTMLOListElement>(null);
   const selected = trace.call?.key ?? trace.rows.find(({ span }) => span.step === trace.step)?.key;
@@ -74,6 +75,7 @@ export function Timeline({ model, state, at, trace, places }: TimelineProps): JS
         <input
           type="search"
           aria-label="Search the timeline"
+          value={search}
           placeholder="Find a step, a tool, or “failed”"
           onInput={({ currentTarget }) => {
             setSearch(currentTarget.value);

@@ -13,6 +13,7 @@ import { change } from '../data/call';
 import { listResumes } from '../data/lineage';
 import { go, taskPath } from '../data/route';
 import type { TaskModel } from '../data/task-model';
+import { useKept } from '../data/use-kept';
 import { useTask } from '../data/use-task';
 import { useUndo } from '../data/use-undo';
 import { useNow } from '../data/use-now';
@@ -69,8 +70,8 @@ interface TaskViewProps {
 export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
   const model = useTask(id);
   const [at, setAt] = useState<number>();
-  const [chosenTab, setTab] = useState<Tab>();
-  const [wantsGraph, setWantsGraph] = useState<boolean>();
+  const [chosenTab, setTab] = useKept<Tab | undefined>(`tab ${id}`, undefined);
+  const [wantsGraph, setWantsGraph] = useKept<boolean | undefined>(`graph ${id}`, undefined);
   const [tried, setTried] = useState<CallRef>();
   const shown = Math.min(at ?? model.events.length, model.events.length);
   const live = at === undefined;
@@ -166,6 +167,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
             )}
             {tab === 'log' && (
               <LogList
+                id={id}
                 events={model.events}
                 words={model.words}
                 at={shown}
