@@ -23,14 +23,14 @@ const NEW: Versions = {
   'just-bash': '3.7.0',
   mammoth: '2.0.0',
   pg: '9.13.0',
-  unpdf: '2.7.0',
+  unpdf: '4.0.0',
 };
 const SUPPORTED: Versions = {
   '@redis/client': '6.10.0',
   'just-bash': '3.6.12',
   mammoth: '1.13.1',
   pg: '8.13.0',
-  unpdf: '1.10.0',
+  unpdf: '3.10.0',
 };
 
 /** Each place that loads a peer: the package, the module and a call. */
