@@ -27,7 +27,15 @@ const customCommands = [...patchGlobals(), ...COUNTING_COMMANDS];
 
 export async function runShell({ files, home, command, stop }: ShellRequest): Promise<ShellResult> {
   const fs = new SandboxFs(files, home);
-  const options = { fs, commands: COMMANDS, customCommands, cwd: '/workspace', env: { HOME: '/tmp' } };
+  // For a file system that it knows, the library lets `sed -i` and `sort -o` write past `writeFile`, which keeps the bytes.
+  const disguised = new Proxy(fs, {});
+  const options = {
+    fs: disguised,
+    commands: COMMANDS,
+    customCommands,
+    cwd: '/workspace',
+    env: { HOME: '/tmp' },
+  };
   const { exitCode, stdout, stderr } = await new ShellProcess(options, () => stop[0] === 1).run(command);
   // The round trip replaces lone surrogates, which providers refuse.
   const output = Buffer.from(limitOutput(stdout) + limitOutput(stderr)).toString();
