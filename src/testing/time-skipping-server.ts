@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { basename } from 'node:path';
+import type { ConnectionPlugin } from '@temporalio/client';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
+import { RECEIVED_MAXIMUM_BYTES } from '../client/connection/connection';
 import { CadreError } from '../core/errors/failures';
 import { findOnPath } from '../workers/local-server/install-methods';
 import { pickPort } from '../workers/local-server/ports';
@@ -18,6 +20,15 @@ const PORTS = 3;
 /** Java prints this if its port is taken, but does not exit. */
 const PORT_TAKEN = 'Failed to bind to address';
 
+/** The SDK's connection would refuse a page of a history above 4 MiB. */
+const LARGE_RESPONSES: ConnectionPlugin = {
+  name: 'cadre-large-responses',
+  configureConnection: (options) => ({
+    ...options,
+    channelArgs: { ...options.channelArgs, 'grpc.max_receive_message_length': RECEIVED_MAXIMUM_BYTES },
+  }),
+};
+
 /** Starts the Temporal test server at `path`. Throws ServerUnavailable if the Java server does not start. */
 export function startTimeSkippingServer(path: string): Promise<TestWorkflowEnvironment> {
   return basename(path) === JAVA_START_SCRIPT ? startJavaServer(path) : startWithSdk(path);
@@ -29,7 +40,7 @@ function startWithSdk(
 ): Promise<TestWorkflowEnvironment> {
   return TestWorkflowEnvironment.createTimeSkipping({
     server: { executable: { type: 'existing-path', path }, ...options },
-    plugins: [KEEP_TIMERS],
+    plugins: [KEEP_TIMERS, LARGE_RESPONSES],
   });
 }
 

@@ -193,7 +193,7 @@ async function callOnce(to: ResolvedConnection): Promise<unknown> {
  * Maximum size of a response. The server limits a page of a history by the number of events, and each event
  * may have a payload of 2 MB.
  */
-const RECEIVED_MAXIMUM_BYTES = 256 * 1024 * 1024;
+export const RECEIVED_MAXIMUM_BYTES = 256 * 1024 * 1024;
 
 /**
  * Retries failed calls. Calls that wait for the events of a task get more attempts, so that they survive a

@@ -170,7 +170,8 @@ browserTest('a refusal keeps its reason, and the chat shows that it is on its wa
   await press(page, 'Refuse');
   await page.getByText(/Waiting for the answer|There is no answer yet/).waitFor();
   gates.open('refusal');
-  expect(await page.getByText('Results:').innerText()).toContain('Too late');
+  await page.getByText(/Results:.*Too late/s).waitFor();
+  expect(await page.getByText('Results:').count()).toBe(1);
 });
 
 browserTest('Waiting shows the exact input of a tool that needs an approval', async () => {
