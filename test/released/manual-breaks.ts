@@ -30,4 +30,9 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
     at: 'docs/guides/required-work.md:176: $ cadre run report',
     changelog: 'An equal write runs twice only if a person agrees',
   },
+  {
+    check: 'runs',
+    at: 'docs/guides/serverless.md:52: $ cadre build lambda',
+    changelog: '`cadre build lambda` now writes the runtime `nodejs26.x`',
+  },
 ];
