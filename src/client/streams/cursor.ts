@@ -1,5 +1,6 @@
 import { type CadreError, inputInvalid } from '../../core/errors/failures';
 import { digest } from '../../util/digest';
+import { fnvHash } from '../../core/values/fnv-hash';
 
 /** The place of a part. An event of the log or a line of the stream has produced it, possibly with other parts. */
 export interface Cursor {
@@ -50,8 +51,5 @@ export function invalidCursor(task: string, given: unknown): CadreError {
 
 /** Continues a checksum (FNV-1a) with `line`. */
 export function addToChecksum(checksum: number, line: string): number {
-  let sum = checksum;
-  for (let index = 0; index < line.length; index += 1)
-    sum = Math.imul(sum ^ line.charCodeAt(index), 16_777_619);
-  return sum >>> 0;
+  return fnvHash(line, checksum);
 }

@@ -8,10 +8,10 @@
  */
 import type { ActRequest } from '../task/activity-payloads';
 import type { CallRecord, StoredCalls } from './types';
+import { FNV_OFFSET, fnvHash } from '../values/fnv-hash';
 
 /** Number of delivered calls from which an attempt stores them. An agent with fewer calls writes nothing. */
 const BLOCK = 16;
-const FNV_OFFSET = 0x811c9dc5;
 
 type CallFields = Pick<ActRequest, 'called' | 'storedCalls' | 'callsToStore'>;
 
@@ -38,11 +38,5 @@ function isSettled({ position, place, spare }: CallRecord): boolean {
 
 /** Returns the FNV-1a hash of the calls. `before`: the hash of the calls before them. */
 function hashCalls(calls: readonly CallRecord[], before = FNV_OFFSET): number {
-  let hash = before;
-  for (const call of calls) {
-    const json = JSON.stringify(call);
-    for (let index = 0; index < json.length; index += 1)
-      hash = Math.imul(hash ^ json.charCodeAt(index), 0x01000193);
-  }
-  return hash;
+  return calls.reduce((hash, call) => fnvHash(JSON.stringify(call), hash), before);
 }

@@ -3,6 +3,7 @@ import type { Knowledge, Place } from '../knowledge';
 import { places } from '../knowledge-json';
 import type { ReplicaId } from '../causal-context';
 import type { ReplicaState } from '../replica';
+import { fnvHash } from '../../values/fnv-hash';
 
 /** Name of an agent's replica: the agent's name for the first one, `<agent>.<index>` for the others. */
 export type Member = string;
@@ -47,11 +48,7 @@ export function writerOf(replica: ReplicaId): string {
 
 /** Returns the index of the replica that stores what a task remembers. It is the same for the whole task. */
 export function replicaIndex(root: string, replicas: number): number {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < root.length; index++) {
-    hash = Math.imul(hash ^ root.charCodeAt(index), 0x01000193);
-  }
-  return (hash >>> 0) % replicas;
+  return fnvHash(root) % replicas;
 }
 
 /** Returns the replica of an agent that remembers the task `root`. */

@@ -5,6 +5,7 @@ import { work } from '../documents/shards';
 import type { Question } from '../text/question';
 import type { PassageStatistics } from '../text/rank';
 import { PassageCounter, StatisticsCounter } from './passage-counter';
+import { fnvHash } from '../../../../core/values/fnv-hash';
 
 const SAMPLE = 128;
 /** Maximum cost of reading the sample, in bytes of Markdown. This takes about half a second. */
@@ -53,17 +54,8 @@ export interface Sample {
 function sampleOf(documents: readonly ListedDocument[]): ListedDocument[] {
   if (documents.length <= SAMPLE) return [...documents];
   return documents
-    .map((document) => ({ document, rank: hashOf(document.file) }))
+    .map((document) => ({ document, rank: fnvHash(document.file) }))
     .sort((left, right) => left.rank - right.rank || byCodeUnit(left.document.file, right.document.file))
     .slice(0, SAMPLE)
     .map(({ document }) => document);
-}
-
-/** Returns the 32-bit FNV-1a hash, which differs strongly for similar paths. */
-function hashOf(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < text.length; index++) {
-    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193) >>> 0;
-  }
-  return hash;
 }
