@@ -1421,6 +1421,16 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'a tool that forbids its replay is refused',
+    file: 'src/models/loop/sdk-settings.ts',
+    text: "replay === 'never'",
+    replacement: "replay === 'other'",
+    test: {
+      file: 'test/models/differential/guards.test.ts',
+      title: 'a tool that must never be replayed is refused, and one that may be runs',
+    },
+  },
+  {
     title: 'the workbench ignores a click on a button that has moved under the pointer',
     file: 'src/features/workbench/browser/data/pointer-aim.ts',
     text: 'aim.target !== target',
