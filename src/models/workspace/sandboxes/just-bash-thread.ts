@@ -27,7 +27,7 @@ const customCommands = [...patchGlobals(), ...COUNTING_COMMANDS];
 
 export async function runShell({ files, home, command, stop }: ShellRequest): Promise<ShellResult> {
   const fs = new SandboxFs(files, home);
-  // For a file system that it knows, the library lets `sed -i` and `sort -o` write past `writeFile`, which keeps the bytes.
+  // Only our `writeFile` keeps bytes that are not UTF-8. `sed -i` and `sort -o` skip it if the library recognises the file system.
   const disguised = new Proxy(fs, {});
   const options = {
     fs: disguised,
