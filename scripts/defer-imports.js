@@ -1,6 +1,6 @@
 /**
- * Rewrites the compiled imports of Cadre's own modules, so that each loads at its first use. Imports of
- * packages, re-exports and imports without names stay as they are.
+ * Rewrites the compiled named imports, so that each module or package loads at its first use. Imports of
+ * Node's built-ins, re-exports and all other forms of imports stay as they are.
  *
  * The compiler writes an import as `const name_1 = require("./name");`, and each use as `name_1.member`. So
  * only that line changes: source maps stay valid, and bundlers still find every `require`.
@@ -9,7 +9,7 @@ const { readFileSync, readdirSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 
 const RUNTIME = 'util/deferred-imports.js';
-const OWN_IMPORT = /^const (\w+_\d+) = (require\("\.[^"]*"\));$/gm;
+const NAMED_IMPORT = /^const (\w+_\d+) = (require\("(?!node:)[^"]*"\));$/gm;
 /** Bundles, and code that runs only in the workflow sandbox. */
 const SKIPPED = /(^|\/)(workflows|workflow|assets|bundles)\/|^workflow-bundle\.js$/;
 
@@ -29,7 +29,7 @@ function deferImports(dist) {
 function rewriteImports(code, runtime) {
   const specifier = runtime.startsWith('.') ? runtime : `./${runtime}`;
   let prefix = `const __deferImport = require("${specifier}").deferImport; `;
-  return code.replace(OWN_IMPORT, (_line, variable, load) => {
+  return code.replace(NAMED_IMPORT, (_line, variable, load) => {
     const line = `${prefix}var ${variable} = __deferImport(() => (${variable} = ${load}));`;
     prefix = '';
     return line;

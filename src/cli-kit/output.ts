@@ -2,7 +2,7 @@
  * Writes the output of the CLI. Lines are appended and never redrawn, so the output is the same on a
  * terminal, in CI and in a README.
  */
-import { styleText } from 'node:util';
+import { stripVTControlCharacters, styleText } from 'node:util';
 import type * as stringWidth from 'string-width';
 import { isRecord } from '../core/values/json';
 import { escapeBidi } from '../core/text/escape-bidi';
@@ -12,6 +12,9 @@ type Style = Parameters<typeof styleText>[0];
 /** Styles, which stay, and all control characters but tabs and ends of lines. */
 // oxlint-disable-next-line no-control-regex -- styles begin with a control character.
 const CONTROL = /(\u001b\[[\d;]*m)|[^\P{Cc}\n\t]/gu;
+
+/** Characters of one column: printable ASCII, the lines of boxes, and the marks that commands print. */
+const NARROW = /^[ -~─-╿✓✗→…]*$/;
 
 /** Writes results to standard output. With `--json`, standard output only contains JSON. */
 export class Output {
@@ -72,20 +75,26 @@ export class Output {
 
 /** Aligns rows in columns, also with wide characters and styles. The last column is not padded. */
 export function table(rows: readonly (readonly string[])[]): string[] {
-  const measure = (require('string-width') as typeof stringWidth).default;
   const shown = rows.map((row) => row.map(escapeBidi));
   const widths: number[] = [];
   for (const row of shown) {
-    for (const [column, text] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, measure(text));
+    for (const [column, text] of row.entries())
+      widths[column] = Math.max(widths[column] ?? 0, measureWidth(text));
   }
   const pad = (text: string, column: number): string =>
-    text + ' '.repeat((widths[column] ?? 0) - measure(text));
+    text + ' '.repeat((widths[column] ?? 0) - measureWidth(text));
   return shown.map((row) =>
     row
       .map((text, column) => (column === row.length - 1 ? text : pad(text, column)))
       .join('  ')
       .trimEnd(),
   );
+}
+
+/** Returns the columns that `text` takes on a terminal. Loading `string-width` takes longer than most commands' output. */
+function measureWidth(text: string): number {
+  const plain = stripVTControlCharacters(text);
+  return NARROW.test(plain) ? plain.length : (require('string-width') as typeof stringWidth).default(text);
 }
 
 export { countOf as count } from '../core/text/count-of';

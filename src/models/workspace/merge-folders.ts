@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { type Agent, defineAgent } from '../../activities/define-agent';
+import { deferSchema } from '../../activities/schemas/defer-schema';
 import { folder } from '../../activities/schemas/folder';
 import { CadreError } from '../../core/errors/failures';
 import type { StoredFolder } from '../../core/values/stored-folder';
@@ -25,8 +26,8 @@ type Versions = {
 export const mergeFolders: Agent<Versions, StoredFolder> = defineAgent<Versions, StoredFolder>({
   name: 'merge-folders',
   description: 'Merges versions of a folder that descend from one base',
-  input: z.object({ base: folder(), versions: z.array(folder()) }),
-  output: folder(),
+  input: deferSchema(() => z.object({ base: folder(), versions: z.array(folder()) })),
+  output: deferSchema(folder),
   trusted: true,
   policy: { startToClose: '10 minutes' },
   async act(input, { artifacts }) {
