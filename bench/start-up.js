@@ -21,6 +21,13 @@ const LIST_TASKS = `
   const client = await CadreClient.connect({ cadre: 'press' });
   for await (const task of client.list()) console.log(task.id);
   await client.close();`;
+/** The least that `cadre list` does in the project, without Cadre. */
+const LIST_WORKFLOWS = `
+  import 'zod';
+  import { Client, Connection } from '@temporalio/client';
+  const connection = await Connection.connect({ address: process.env.TEMPORAL_ADDRESS });
+  for await (const workflow of new Client({ connection }).workflow.list()) console.log(workflow.workflowId);
+  await connection.close();`;
 
 /**
  * Starts Node with `args`. Returns the time in ms until its output matches `until`, or until it ends. Also
@@ -66,6 +73,7 @@ function subjects(id) {
   let runs = 0;
   return {
     [BASELINE]: () => script("import '@temporalio/client'"),
+    "import zod and Temporal's client, connect and list": () => script(LIST_WORKFLOWS),
     'import cadre/client': () => script("import 'cadre/client'"),
     'import cadre/http': () => script("import 'cadre/http'"),
     'import cadre/client, connect and list': () => script(LIST_TASKS),
@@ -74,6 +82,10 @@ function subjects(id) {
     'cadre list': () => cadre('list', '--config', PROJECT),
     'cadre show ID': () => cadre('show', id, '--config', PROJECT),
     'cadre status': () => cadre('status', '--config', PROJECT),
+    'cadre log ID': () => cadre('log', id, '--config', PROJECT),
+    'cadre cost': () => cadre('cost', '--config', PROJECT),
+    'cadre knowledge': () => cadre('knowledge', '--config', PROJECT),
+    'cadre tasks': () => cadre('tasks', '--config', PROJECT),
     'cadre worker, until it is ready': () => ({
       ...cadre('worker', '--config', CONFIG),
       until: /worker ready/,
