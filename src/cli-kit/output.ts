@@ -91,7 +91,7 @@ export function table(rows: readonly (readonly string[])[]): string[] {
   );
 }
 
-/** Returns the columns that `text` takes on a terminal. Loading `string-width` takes longer than most commands' output. */
+/** Returns the columns that `text` takes on a terminal. Most tables do not need `string-width`, which loads slowly. */
 function measureWidth(text: string): number {
   const plain = stripVTControlCharacters(text);
   return NARROW.test(plain) ? plain.length : (require('string-width') as typeof stringWidth).default(text);

@@ -1,4 +1,6 @@
 /** Reads the configuration and connects to the server, for all commands. */
+// Loaded before the configuration, so that a missing SDK is not reported as an error of that file.
+import '@temporalio/common';
 import { Client, Connection } from '@temporalio/client';
 import {
   type ResolvedConnection,
@@ -20,7 +22,7 @@ import {
   findOrStartServer,
   findRunningServer,
   recordedWebUi,
-} from '../workers/local-server';
+} from '../workers/local-server/find-server';
 import { type CommonFlags, connectionFlags } from './options/connection-options';
 import type { Output } from './output';
 import { omitUndefined } from '../core/values/omit-undefined';

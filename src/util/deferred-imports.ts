@@ -1,5 +1,5 @@
 /**
- * Loads Cadre's modules at their first use, so that commands and web apps start quickly. The build passes
+ * Loads modules and packages at their first use, so that commands and web apps start quickly. The build passes
  * the compiled imports to {@link deferImport}: see `scripts/defer-imports.js`. The compiled `core` imports this
  * file too, so it must not import Node's built-ins.
  */

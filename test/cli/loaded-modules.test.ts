@@ -12,9 +12,14 @@ import { TemporaryFolder } from '../support/temporary-folder';
 
 const CLI = join(DIST, 'cli', 'main.js');
 const PROJECT = join(PACKAGE, 'examples', 'first-team', 'cadre.config.ts');
-/** Packages that neither an import nor a reading command needs. */
+const MODEL_PROJECT = join(PACKAGE, 'examples', 'researchers', 'cadre.config.ts');
+const TASK = 'article-1';
+/**
+ * Packages that neither an import nor a reading command needs. The list of loaded files lacks the ES modules that a
+ * project imports, so `zod` here is a second copy.
+ */
 const UNNEEDED =
-  /node_modules\/(ai|@ai-sdk|@opentelemetry|@swc|@temporalio\/worker|esbuild|libsql|papaparse|pg|yaml)\//;
+  /node_modules\/(ai|@ai-sdk|@opentelemetry|@swc|@temporalio\/worker|esbuild|libsql|papaparse|pg|string-width|yaml|zod)\//;
 /** Loaded only by a call of `client.batch`. */
 const BATCH_MODULE = 'dist/features/batch/client/given-rows.js';
 
@@ -29,7 +34,8 @@ let server: DevServer;
 
 beforeAll(async () => {
   server = await startDevServer();
-});
+  await runNode(CLI, 'run', 'article', '--topic', 'tides', '--id', TASK, '--config', PROJECT);
+}, 120_000);
 
 afterAll(async () => {
   await server.stop();
@@ -52,8 +58,9 @@ function countOwn(loaded: readonly string[]): number {
 }
 
 test.each([
-  ['cadre/client', 80],
-  ['cadre/http', 30],
+  ['cadre', 50],
+  ['cadre/client', 45],
+  ['cadre/http', 10],
 ])('importing %s loads at most %i of our modules', async (name, maximum) => {
   const loaded = await listLoaded('--input-type=module', '--eval', `import '${name}'`);
   expect(loaded.filter((file) => UNNEEDED.test(file))).toEqual([]);
@@ -62,13 +69,37 @@ test.each([
 });
 
 test.each([
-  ['list', 220],
-  ['status', 220],
+  ['list', 150],
+  ['status', 145],
+  ['inbox', 145],
+  ['cost', 145],
+  ['budget', 135],
+  ['breakers', 135],
+  ['leader', 135],
+  ['knowledge', 135],
+  ['agents', 135],
+  ['tasks', 100],
+  [`show ${TASK}`, 235],
+  [`log ${TASK}`, 205],
+  [`why ${TASK}`, 205],
+  [`state ${TASK}`, 210],
+  [`export ${TASK}`, 185],
 ])('in a project, cadre %s loads at most %i of our modules', async (command, maximum) => {
-  const loaded = await listLoaded(CLI, command, '--config', PROJECT);
+  const loaded = await listLoaded(CLI, ...command.split(' '), '--config', PROJECT);
   expect(loaded.filter((file) => UNNEEDED.test(file))).toEqual([]);
   expect(countOwn(loaded)).toBeGreaterThan(0);
   expect(countOwn(loaded)).toBeLessThanOrEqual(maximum);
+});
+
+test('a reading command loads no package for the model agents of a project', async () => {
+  const loaded = await listLoaded(CLI, 'status', '--config', MODEL_PROJECT);
+  expect(loaded).toContain('dist/models/model-agent.js');
+  expect(loaded.filter((file) => UNNEEDED.test(file))).toEqual([]);
+});
+
+test("a command that needs no server does not load Temporal's client", async () => {
+  const loaded = await listLoaded(CLI, 'tasks', '--config', PROJECT);
+  expect(loaded.filter((file) => /@temporalio\/(client|proto)\//.test(file))).toEqual([]);
 });
 
 test('each reading command is a command', () => {
@@ -109,15 +140,19 @@ test('a bundle contains the deferred modules', async () => {
   expect(await runNode(outfile)).toBe('[]\n');
 });
 
-test('a reading command names a missing package of the SDK', async () => {
+test.each([
+  ['client', 'without a project', []],
+  ['client', 'in a project', ['--config', PROJECT]],
+  ['common', 'in a project', ['--config', PROJECT]],
+])('a reading command names the missing package @temporalio/%s %s', async (name, _place, flags) => {
   const hide = folder.write(
-    'hide-client.js',
+    'hide-package.js',
     `const Module = require('node:module');
     const resolve = Module._resolveFilename;
-    Module._resolveFilename = (name, ...rest) => resolve(name.replace('@temporalio/client', '@temporalio/gone'), ...rest);`,
+    Module._resolveFilename = (name, ...rest) => resolve(name.replace('@temporalio/${name}', '@temporalio/gone'), ...rest);`,
   );
-  await expect(runNode('--require', hide, CLI, 'list')).rejects.toMatchObject({
+  await expect(runNode('--require', hide, CLI, 'list', ...flags)).rejects.toMatchObject({
     code: 1,
-    stdout: expect.stringContaining('found client missing. Run: npm install @temporalio/client@'),
+    stdout: expect.stringContaining(`found ${name} missing. Run: npm install @temporalio/${name}@`),
   });
 });

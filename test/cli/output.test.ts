@@ -47,6 +47,20 @@ test('a table stays aligned if a cell has a bidirectional control character', ()
   expect(captured((output) => output.table(rows))).toBe('\n  INPUT       OUTPUT\n  a[U+202E]b  yes\n');
 });
 
+test.each([
+  ['a │ ✓ ✗ → …', 11],
+  ['\u001b[31mred\u001b[39m', 3],
+  ['Grüße', 5],
+  ['語 😀', 5],
+  ['e\u0301', 1],
+])('in a table, %j takes %i columns', (text, width) => {
+  const rows = [
+    [text, 'a'],
+    ['', 'b'],
+  ];
+  expect(captured((output) => output.table(rows))).toBe(`\n  ${text}  a\n  ${' '.repeat(width)}  b\n`);
+});
+
 test.each(['two\nlines\tand a tab', '\u001b[31mred\u001b[39m', 'Grüße 語 😀', 'שלום\u200f 👩\u200d💻'])(
   '%j is written as it is',
   (text) => {

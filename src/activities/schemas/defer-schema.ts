@@ -2,7 +2,7 @@ import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/sp
 
 type ConvertibleSchema<Input, Output> = StandardSchemaV1<Input, Output> & StandardJSONSchemaV1<Input, Output>;
 
-/** Creates a Zod schema at its first use, so that importing a built-in agent does not load Zod. */
+/** Creates a Zod schema at its first use, so that defining built-in agents and tools does not load Zod. */
 export function deferSchema<Input, Output>(
   create: () => ConvertibleSchema<Input, Output>,
 ): ConvertibleSchema<Input, Output> {

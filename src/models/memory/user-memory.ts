@@ -5,7 +5,9 @@
  * 2. A fact that is written after untrusted text never enters the instructions. `recall` returns it marked, so the
  *    conversation is untrusted from then on.
  */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { z } from 'zod';
+import { deferSchema } from '../../activities/schemas/defer-schema';
 import type { AgentContext } from '../../activities/agent-context';
 import { invalid } from '../../activities/definition/agent-fields';
 import type { KnowledgeOf } from '../../core/crdt/handles';
@@ -43,9 +45,9 @@ const PROMPT_MAXIMUM_LENGTH = 4000;
 const RECALLED_MAXIMUM = 20;
 const RECORDED_IDS_MAXIMUM = 400;
 
-const REMEMBER = z.object({ fact: z.string().trim().min(1).max(FACT_MAXIMUM_LENGTH) });
-const RECALL = z.object({ query: z.string().max(FACT_MAXIMUM_LENGTH) });
-const FORGET = z.object({ id: z.string().trim() });
+const REMEMBER = deferSchema(() => z.object({ fact: z.string().trim().min(1).max(FACT_MAXIMUM_LENGTH) }));
+const RECALL = deferSchema(() => z.object({ query: z.string().max(FACT_MAXIMUM_LENGTH) }));
+const FORGET = deferSchema(() => z.object({ id: z.string().trim() }));
 
 /** Checks the option `memory`, and returns its field `per`. Throws ConfigInvalid. `tools`: the agent's other tools. */
 export function readMemoryField(
@@ -106,7 +108,7 @@ function recordFacts<Result>(
 
 /** `chat`: present if later turns get the messages of this step. */
 export function makeMemoryTools(per: string, run: ToolRun, chat?: ChatMemory): AnyTools {
-  const remember: ModelTool<z.infer<typeof REMEMBER>> = {
+  const remember: ModelTool<StandardSchemaV1.InferOutput<typeof REMEMBER>> = {
     description: wording(
       'Saves one fact about the user for later conversations. Write a short sentence that needs no context.',
     ),
@@ -124,7 +126,7 @@ export function makeMemoryTools(per: string, run: ToolRun, chat?: ChatMemory): A
       return wording(isNewInChat ? result + NOT_REPEATED : result, { saved: id });
     },
   };
-  const recall: ModelTool<z.infer<typeof RECALL>> = {
+  const recall: ModelTool<StandardSchemaV1.InferOutput<typeof RECALL>> = {
     description: wording(
       'Searches the saved facts about the user by words. An empty query returns the newest facts.',
     ),
@@ -146,7 +148,7 @@ export function makeMemoryTools(per: string, run: ToolRun, chat?: ChatMemory): A
       );
     },
   };
-  const forget: ModelTool<z.infer<typeof FORGET>> = {
+  const forget: ModelTool<StandardSchemaV1.InferOutput<typeof FORGET>> = {
     description: wording(
       'Deletes a saved fact by its id. To correct a fact, delete it and save the new one.',
     ),

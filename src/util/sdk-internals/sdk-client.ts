@@ -8,6 +8,7 @@
 import { type ConnectionLike, InternalConnectionLikeSymbol, type WorkflowClient } from '@temporalio/client';
 import type { ExternalStorage, LoadedDataConverter } from '@temporalio/common';
 import * as internal from '@temporalio/common/lib/internal-non-workflow/index';
+import { historyFromJSON, historyToJSON } from '@temporalio/common/lib/proto-utils';
 
 export {
   decodeArrayFromPayloads,
@@ -19,7 +20,8 @@ export {
   walkGetWorkflowExecutionHistoryResponse,
   walkWorkflowActivation,
 } from '@temporalio/common/lib/internal-non-workflow/index';
-export { historyFromJSON, historyToJSON } from '@temporalio/common/lib/proto-utils';
+// Not a re-export, which would load the JSON converters with this module.
+export { historyFromJSON, historyToJSON };
 
 /** Returns the options with which `visit` reads payloads from an external storage. Absent since SDK 1.27. */
 export const { extstoreInboundOptions } = internal as {
