@@ -21,7 +21,7 @@ const BENCHMARKS = {
   streams: ['five minutes', 'two minutes'],
   election: ['15 minutes', 'two minutes'],
   wake: ['five minutes', 'a minute'],
-  'start-up': ['two minutes', 'half a minute'],
+  'start-up': ['four minutes', 'half a minute'],
   'dev-loop': ['one minute', 'half a minute'],
   lambda: ['eight minutes', 'two minutes'],
   page: ['a minute', 'half a minute'],

@@ -1,5 +1,6 @@
 /** Reads the configuration and connects to the server, for all commands. */
 // Loaded before the configuration, so that a missing SDK is not reported as an error of that file.
+// oxlint-disable-next-line import/no-unassigned-import
 import '@temporalio/common';
 import { Client, Connection } from '@temporalio/client';
 import {
