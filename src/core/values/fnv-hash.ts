@@ -1,3 +1,6 @@
+// In a project's workflow bundle, each read of the global `Math` calls native code.
+const { imul } = Math;
+
 /** The hash of an empty text. */
 export const FNV_OFFSET = 0x811c9dc5;
 
@@ -5,6 +8,6 @@ export const FNV_OFFSET = 0x811c9dc5;
 export function fnvHash(text: string, before: number = FNV_OFFSET): number {
   let hash = before;
   for (let index = 0; index < text.length; index += 1)
-    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
+    hash = imul(hash ^ text.charCodeAt(index), 0x01000193);
   return hash >>> 0;
 }

@@ -11,6 +11,7 @@ import { WORKFLOWS_FILE, builtFunction } from '../../util/built-function';
 import { cacheFolder } from '../../storage/folders';
 import { PREBUILT_BUNDLE, buildId } from '../build-id';
 import { bundleWorkflowCode } from '../../util/sdk-internals/sdk-bundler';
+import { withLocalBuiltIns } from './local-built-ins';
 import { withoutStackTraces } from './stack-traces';
 import { sdkVersion } from '../../client/sdk';
 
@@ -82,7 +83,7 @@ async function writeBundle(file: string): Promise<void> {
       optimization: { ...config.optimization, sideEffects: false },
     }),
   });
-  await replaceFile(file, withoutStackTraces(code));
+  await replaceFile(file, withoutStackTraces(withLocalBuiltIns(code)));
 }
 
 /** Writes a file atomically, so that a worker that is starting never reads half of it. */
