@@ -101,6 +101,32 @@ describe('with a store that collects pieces,', () => {
     expect(await nextWrite()).toMatchObject([{ text: 'bc', isLast: true }]);
   });
 
+  test('outside a chat, quick tool calls and their results share one write', async () => {
+    const append = jest.fn<Promise<void>, [string, readonly string[]]>().mockResolvedValue();
+    const ofTask = writersOf(append, 0, { pieceInterval: 3_600_000 })();
+    for (const id of ['one', 'two']) {
+      ofTask.answer({ id }, [{ type: 'tool-call', toolCallId: id, toolName: 'look', input: '{}' }]);
+      await delay(1);
+      ofTask.toolResult(id, { output: 1 });
+      await delay(1);
+    }
+    await ofTask.end();
+    const types = append.mock.calls.map(([, lines]) =>
+      lines.flatMap((line) => parseEntry(line)?.items ?? []).map(({ type }) => type),
+    );
+    expect(types).toEqual([['answer', 'result', 'answer', 'result']]);
+  });
+
+  test('outside a chat, a tool call is written while its tool still runs', async () => {
+    const append = jest.fn<Promise<void>, [string, readonly string[]]>().mockResolvedValue();
+    const ofTask = writersOf(append, 0, { pieceInterval: 100 })();
+    ofTask.stream('Looking');
+    await until(() => append.mock.calls.length === 1);
+    ofTask.answer({ id: 'one' }, [{ type: 'tool-call', toolCallId: 'c', toolName: 'look', input: '{}' }]);
+    await until(() => append.mock.calls.length === 2);
+    expect(parseEntry(append.mock.lastCall?.[1][0] ?? '')?.items).toMatchObject([{ type: 'answer' }]);
+  });
+
   test('the end of the attempt writes the pieces that wait', async () => {
     writer.stream('a');
     await nextWrite();

@@ -69,7 +69,7 @@ export class PartWriter {
   private items: StreamItem[] = [];
   /** The last version of each data part with an id, by type and id. `items` may have it. */
   private readonly versions = new Map<string, Version>();
-  /** True if `items` has more than the continuation of parts. */
+  /** True if `items` must not wait for a round: a part begins or ends, or a chat's page would change. */
   private isUrgent = false;
   /** Ends the wait for a round. */
   private release: (() => void) | undefined;
@@ -167,7 +167,7 @@ export class PartWriter {
       this.openCalls.set(toolCallId, { id, ...(isHeld && { isHeld }) });
     // A page already shows the parts of an answer that has streamed.
     const isShown = this.isChat && this.begun.has(id);
-    if (!isHeld) for (const item of items) this.add(item, !isShown);
+    if (!isHeld) for (const item of items) this.add(item, this.isChat && !isShown);
   }
 
   /** Returns the mark for the record of a tool call. Undefined unless a marked answer waits for its result. */
@@ -194,7 +194,8 @@ export class PartWriter {
     const answer = this.openCalls.get(toolCallId);
     this.openCalls.delete(toolCallId);
     for (const item of data) this.addData(item);
-    if (answer && !answer.isHeld) this.add(resultItem(answer.id, toolCallId, outcome, this.isChat));
+    if (answer && !answer.isHeld)
+      this.add(resultItem(answer.id, toolCallId, outcome, this.isChat), this.isChat);
   }
 
   /** Sends the rest at once. Later output is ignored. */
