@@ -1153,6 +1153,16 @@ const ENCRYPTION = [
 /** @type {Guard[]} */
 const ERASURE = [
   {
+    title: "delegation: a lead's stored calls belong to its task",
+    file: 'src/activities/delegation/earlier-calls.ts',
+    text: '(await store(artifacts, block, 0)) as ArtifactReference',
+    replacement: 'await artifacts.put(Buffer.from(JSON.stringify(block)))',
+    test: {
+      file: 'test/features/deletion/server/stored-calls.test.ts',
+      title: 'the stored calls of a lead in code are encrypted, and go with their task',
+    },
+  },
+  {
     title: 'record: a client does not erase in another store',
     file: 'src/assembly/cadre-client.ts',
     text: 'this.guard?.guardStore(artifacts) ?? artifacts',
