@@ -20,7 +20,9 @@ export function checkStrictly(
   headers: IncomingHttpHeaders,
 ): BoundThinking {
   const rules = rulesOf(request);
-  for (const { 1: lone, index } of json.matchAll(ESCAPES)) {
+  // Most requests have no such escape, and the pattern is slow for megabytes of pictures.
+  const escapes = json.includes('\\u') ? json.matchAll(ESCAPES) : [];
+  for (const { 1: lone, index } of escapes) {
     if (lone !== undefined)
       throw rules.loneSurrogate(/d[89ab]/i.test(lone) ? 'high' : 'low', index, request.model);
   }
