@@ -12,6 +12,8 @@ import { openModel } from '../../src/models/providers/providers';
 import { PUT_OWNED } from '../../src/storage/copies/owned-store';
 import { type Script, callAgent, callTask } from '../../src/testing';
 import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
+import { png as screenshot } from '../models/pictures/png';
+import { tools } from '../models/pictures/screen';
 import { modelOfFile } from '../models/scripted';
 import { loadSdk } from '../support/sdk-versions';
 import { png } from './samples';
@@ -185,6 +187,20 @@ test('a passed screenshot is stored with its task as the owner', async () => {
   await callAgent(makeDesk([], onePhoto, { others: { shoot } }), 'Go', { artifacts });
   expect(received).toEqual([{ photo }]);
   expect(putOwned).toHaveBeenCalledWith(png(300));
+});
+
+test('a screenshot can be passed after newer ones have replaced it in the requests', async () => {
+  const content = (number: number): Buffer => Buffer.from(screenshot(`s${number}`), 'base64');
+  const photo = await storeFile(new MemoryArtifacts(), new Blob([new Uint8Array(content(0))]));
+  const shots = Array.from({ length: 24 }, (_, number): [string, unknown] => [
+    'screen_shot',
+    { label: `s${number}` },
+  ]);
+  model.becomes(callInOrder(...shots, ['keep', { photo: nameFile(photo) }]));
+  const keep = { description: 'Keeps', input: onePhoto, effect: 'read', run: receive } as const;
+  await callAgent(modelAgent({ ...common, maxSteps: 30, tools: { keep, ...tools } }), 'Go', { artifacts });
+  expect(received).toEqual([{ photo }]);
+  expect(Buffer.from(await artifacts.get(photo))).toEqual(content(0));
 });
 
 test('an agent without a file field gets no names', async () => {

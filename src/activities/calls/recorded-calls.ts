@@ -104,7 +104,8 @@ export class AttemptCalls implements RecordedCalls {
   private readonly keys = new CallKeys();
   private readonly charges: CallCharges;
   private readonly concurrent: ConcurrentCalls;
-  private readonly records = new Map<string, JournalRecord>();
+  /** Keys of the records that this attempt has read or written. */
+  private readonly records = new Set<string>();
   /** Usage of the journal's totals and of the other calls in {@link records}. Undefined until the journal is open. */
   private usage: readonly ModelUsage[] | undefined;
   /** True if this attempt has found no record for an unordered call that is not nested. */
@@ -418,10 +419,8 @@ export class AttemptCalls implements RecordedCalls {
   }
 
   private async recall(key: string): Promise<JournalRecord | undefined> {
-    const kept = this.records.get(key);
-    if (kept !== undefined) return kept;
     const record = await this.journal.recall(key);
-    if (record === undefined) return undefined;
+    if (record === undefined || this.records.has(key)) return record;
     const entry = this.journal.findEntry(key, record.try);
     // The worker may have died before the accounts received the cost.
     if (entry !== undefined && !this.journal.isCounted(key, record.try))
@@ -438,7 +437,7 @@ export class AttemptCalls implements RecordedCalls {
 
   private keep(key: string, record: JournalRecord, isNew: boolean): void {
     if (this.records.has(key)) return;
-    this.records.set(key, record);
+    this.records.add(key);
     if (record.usage !== undefined && !this.journal.isCounted(key, record.try))
       this.usage = addUsage(this.usage ?? [], [record.usage]);
     this.options.onRecord?.(key, this.usage ?? [], isNew);

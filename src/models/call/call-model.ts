@@ -213,8 +213,12 @@ export class ModelCalls {
     // A limit is raised only if no middleware has set it.
     const target = transcript.state.doublings > 0 ? { ...model, hasMiddleware: false } : model;
     const price = (sent: Request): PricedCall => priceCall(target, sent, this.outputTokens);
-    const named = await NamedRequest.of(request);
-    const priced = price(named?.request ?? request);
+    const { pictures } = transcript;
+    const named = await NamedRequest.of(request, pictures);
+    const shown = named?.request ?? request;
+    let priced = price(shown);
+    if (pictures && (await pictures.keepOnly(priced.files)))
+      priced = price({ ...shown, prompt: pictures.withHeld(shown.prompt) });
     // Earlier releases find a call by its request, which had no names of files.
     const call = named ? { ...priced.call, request: price(request).call.request } : priced.call;
     tools.beforeCall();

@@ -43,6 +43,8 @@ export interface PricedCall {
   readonly call: Omit<PlacedCall<LanguageModelV3GenerateResult>, 'run'>;
   /** All messages as JSON, without files. */
   readonly json: string;
+  /** The files that the request sends. */
+  readonly files: SplitPrompt['files'];
   /** Returns the request to send. Its answer cannot cost more than `reserved`. */
   readonly limitTo: (reserved: MaximumCost | undefined) => LanguageModelV3CallOptions;
   /** Counts a piece of the answer, for the estimate after an abort. */
@@ -99,7 +101,7 @@ export function priceCall(
     hasMiddleware && reserved === undefined
       ? { ...options, prompt }
       : withReservedLimit({ ...params, prompt }, most, reserved);
-  return { call, json, limitTo, countPiece };
+  return { call, json, files, limitTo, countPiece };
 }
 
 /** Returns the part of a request that identifies it. Headers are left out, since they contain secrets. */

@@ -10,6 +10,8 @@ import { parseJson } from '../../core/values/json';
 import { type StoredFile, isStoredFile } from '../../core/values/stored-file';
 import { referenceOf } from '../../storage/artifact-path';
 import { type OwningStore, putOwned } from '../../storage/copies/owned-store';
+import { parseStub } from '../../storage/transcript/picture-stub';
+import type { StepPictures } from '../pictures/step-pictures';
 import { findStoredFile } from '../prompts/file-parts';
 import { convertPart } from '../providers/convert-files';
 import { allowNames, hasFileField, mapFileValues } from './file-fields';
@@ -34,17 +36,18 @@ const HAD_NAMES = 'hadFileNames';
 export class NamedRequest {
   /** The files that the request shows, as contents or as references. */
   readonly files: StoredFile[] = [];
-  /** Contents by hash. The store may lack them, as with a screenshot from a tool. */
+  /** Contents or their stubs, by hash. The store may lack them, as with a screenshot from a tool. */
   private readonly contents = new Map<string, string | Uint8Array>();
 
   /** `schemas`: those of the tools with a `file()` field, by name. */
   private constructor(
     readonly request: Request,
     private readonly schemas: ReadonlyMap<string, object>,
+    private readonly pictures: StepPictures | undefined,
   ) {}
 
   /** Returns undefined unless a tool of the request has a `file()` field. */
-  static async of(given: Request): Promise<NamedRequest | undefined> {
+  static async of(given: Request, pictures?: StepPictures): Promise<NamedRequest | undefined> {
     const schemas = new Map<string, object>();
     const tools = (given.tools ?? []).map((tool) => {
       if (tool.type !== 'function' || !hasFileField(tool.inputSchema)) return tool;
@@ -53,7 +56,7 @@ export class NamedRequest {
     });
     if (schemas.size === 0) return undefined;
     const prompt: Message[] = [];
-    const named = new NamedRequest({ ...given, tools, prompt }, schemas);
+    const named = new NamedRequest({ ...given, tools, prompt }, schemas, pictures);
     for (const message of given.prompt) {
       prompt.push(await named.addNames(message));
       named.files.push(...findReferences([message]));
@@ -82,8 +85,11 @@ export class NamedRequest {
     const inputs = answer.flatMap((part) =>
       part.type === 'tool-call' && part.providerMetadata?.['cadre']?.[HAD_NAMES] ? [part.input] : [],
     );
-    for (const [hash, data] of this.contents)
-      if (inputs.some((input) => input.includes(hash))) await putOwned(artifacts, toBytes(data));
+    for (const [hash, content] of this.contents) {
+      if (!inputs.some((input) => input.includes(hash))) continue;
+      const data = typeof content === 'string' && this.pictures ? await this.pictures.read(content) : content;
+      await putOwned(artifacts, toBytes(data));
+    }
   }
 
   private async addNames(message: Message): Promise<Message> {
@@ -121,7 +127,8 @@ export class NamedRequest {
   private async addContent({ data, mediaType, filename }: ContentPart): Promise<StoredFile | undefined> {
     if (mediaType === undefined || !(typeof data === 'string' || ArrayBuffer.isView(data))) return undefined;
     const content = data as string | Uint8Array;
-    const reference = await referenceOf(toBytes(content));
+    const stub = typeof content === 'string' ? this.pictures?.findStub(content) : undefined;
+    const reference = parseStub(stub ?? '')?.reference ?? (await referenceOf(toBytes(content)));
     const file: StoredFile = { type: 'file', name: filename ?? 'file', mediaType, ...reference };
     this.files.push(file);
     this.contents.set(file.artifact, content);

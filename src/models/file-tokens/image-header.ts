@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { parseStub } from '../../storage/transcript/picture-stub';
 
 /** Size of an image in pixels. */
 export interface ImageSize {
@@ -26,6 +27,8 @@ export function imageHeader(bytes: Buffer): ImageHeader | undefined {
 
 /** Like {@link imageHeader}. Each request measures all pictures again, so it decodes only as much as the header needs. */
 export function base64ImageHeader(base64: string): ImageHeader | undefined {
+  const stub = parseStub(base64);
+  if (stub !== undefined) return stub.header;
   // The metadata of a JPEG comes before its size.
   for (let length = FIRST_DECODED; ; length *= 8) {
     const header = imageHeader(Buffer.from(base64.slice(0, length), 'base64'));

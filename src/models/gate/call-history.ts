@@ -44,8 +44,8 @@ export interface ComparedCall {
 }
 
 export class CallHistory {
-  /** The results that this attempt has delivered, by the tool's name and the input's hash. */
-  private readonly results = new Map<string, RecordedOutput>();
+  /** The results that this attempt has delivered, by the tool's name and the input's hash. `answer`: as in the log. */
+  private readonly results = new Map<string, { readonly answer: number; readonly result: RecordedOutput }>();
   /** The entries of the log, each described only once. */
   private readonly own: EarlierCall[] = [];
 
@@ -119,9 +119,13 @@ export class CallHistory {
     return Object.assign({}, call, traits, { isWrite: traits.isWrite && !call.hasOnlyRead });
   }
 
+  /** Also drops the results that a later answer has made stale. No call reuses those, and they may have pictures. */
   keepResult(name: string, input: unknown, { output, modelOutput }: RecordedOutput): void {
-    if (this.isWrite(name))
-      this.results.set(`${name} ${hashInput(input)}`, omitUndefined({ output, modelOutput }));
+    if (!this.isWrite(name)) return;
+    const changedAt = this.tools.log.calls[this.listOwn().findLastIndex(mayHaveChanged)]?.answer ?? 0;
+    for (const [key, { answer }] of this.results) if (answer < changedAt) this.results.delete(key);
+    const result = omitUndefined({ output, modelOutput });
+    this.results.set(`${name} ${hashInput(input)}`, { answer: this.tools.log.calls.length, result });
   }
 
   /** Returns the result of the latest equal call. Undefined if a summary or a handoff has left only its text. */
@@ -130,7 +134,7 @@ export class CallHistory {
     const ofReplacedTurn = this.source.replacedWrites.findLast(
       (write) => write.identity === identity,
     )?.result;
-    return this.results.get(`${name} ${hash}`) ?? this.findShown(name, hash) ?? ofReplacedTurn;
+    return this.results.get(`${name} ${hash}`)?.result ?? this.findShown(name, hash) ?? ofReplacedTurn;
   }
 
   /** Returns the calls of this conversation, including those before a handoff. */

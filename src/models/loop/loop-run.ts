@@ -80,12 +80,15 @@ export class LoopRun implements AdaptedRun {
   private readonly conversation: WithParts<unknown>;
   private readonly transcript: StepTranscript;
   private readonly interruption: Interruption;
+  /** Number of pictures that requests had left out before this run. */
+  private readonly omissions: number | undefined;
 
   constructor(private readonly setup: RunSetup) {
     const { conversation } = setup;
     this.conversation = conversation;
     this.transcript = conversation.transcript;
     this.recorded = setup.recorded;
+    this.omissions = this.transcript.pictures?.omissions;
     this.events = new AnswerEvents(conversation.transcript, setup.events);
     this.interruption = new Interruption(conversation.tools);
     this.adapter = setup.adapter.openRun(this);
@@ -258,7 +261,10 @@ export class LoopRun implements AdaptedRun {
     if (isInterrupted || state.left <= 0 || this.isStopped) return true;
     // An answer without tools could not make the missing calls.
     if (this.missingCalls > 0 && lastCallReason(state, true) !== undefined) return true;
-    const isLong = this.taken.steps >= adapter.stepsPerRun && state.unfinished === undefined;
+    // The AI SDK keeps the pictures of a run until its end.
+    const hasOldPictures = transcript.pictures?.omissions !== this.omissions;
+    const isLong =
+      (this.taken.steps >= adapter.stepsPerRun || hasOldPictures) && state.unfinished === undefined;
     const isResumed = this.call.resumed?.hasRemoved === true || recorded?.isImported === true;
     const startsAgain = this.setup.compaction.isDue || isResumed || isLong;
     if (!startsAgain) this.hasAddedMessages = await parts.beforeCall(conversation);

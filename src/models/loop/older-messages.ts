@@ -4,6 +4,7 @@ import { valueAt } from '../../core/values/json';
 import { filesIn } from '../../core/values/stored-file';
 import { skipAuthors } from '../../storage/transcript/authors';
 import type { TranscriptMessage } from '../../storage/transcript/entries';
+import { measureBase64 } from '../../storage/transcript/picture-stub';
 import { readPictureData } from '../pictures/result-files';
 import type { StepTranscript } from './transcript';
 
@@ -67,7 +68,7 @@ export function measureParts(value: unknown): { readonly text: number; readonly 
   const json = JSON.stringify(value, (key, given: unknown) => {
     const data = readPictureData(given);
     if (data === undefined) return skipAuthors(key, given);
-    pictures += data.length;
+    pictures += measureBase64(data);
     return null;
   });
   return { text: Buffer.byteLength(json ?? ''), pictures };

@@ -1,4 +1,5 @@
 /** Decides how a model gets one file of a tool's result. */
+import { measureBase64 } from '../../storage/transcript/picture-stub';
 import { type ImageHeader, base64ImageHeader } from '../file-tokens/image-header';
 import { modelFacts } from '../model-facts';
 import { baseModel } from '../providers/base-model';
@@ -14,7 +15,7 @@ export interface Reader {
 
 export interface ResultFile {
   readonly mediaType: string;
-  /** Base64. */
+  /** Base64, or the stub of a picture. */
   readonly data: string;
   readonly isFromMcp: boolean;
 }
@@ -42,7 +43,7 @@ export function chooseDelivery({ name, provider }: Reader, file: ResultFile): De
   // The author of a tool has chosen to send this picture, and the model may be newer than our table.
   if (kind === 'inResult' && inputs === undefined && !file.isFromMcp) return asGiven;
   if ((input !== 'image' && input !== 'pdf') || !inputs?.includes(input)) return omit('unreadable');
-  if (file.data.length > findMaximumLength(name)) return omit('tooLarge');
+  if (measureBase64(file.data) > findMaximumLength(name)) return omit('tooLarge');
   if (input === 'pdf') return asGiven;
   if (isMadeBy('google', name) && /^image\/hei[cf]$/.test(file.mediaType)) return asGiven;
   const header = base64ImageHeader(file.data);

@@ -5,6 +5,7 @@ import type {
   LanguageModelV3ToolResultPart,
 } from '@ai-sdk/provider';
 import { assertNever } from '../../core/values/json';
+import { measureBase64 } from '../../storage/transcript/picture-stub';
 import { fileTokens } from '../file-tokens/file-tokens';
 import { modelFacts } from '../model-facts';
 import { convertResultPart } from '../providers/convert-files';
@@ -94,7 +95,7 @@ function omitOldest(plans: readonly Map<ResultPart, PlannedFile>[], { name }: Re
     delivery.kind === 'inMessage' || (delivery.kind === 'inResult' && mediaType.startsWith('image'));
   const measure = (file: PlannedFile): Load & { readonly file: PlannedFile } => {
     const tokens = fileTokens(name, { ...file, inToolResult: false });
-    return { file, count: 1, length: file.data.length, tokens };
+    return { file, count: 1, length: measureBase64(file.data), tokens };
   };
   const groups = plans.map((plan) => [...plan.values()].filter(isLimited).map(measure));
   const kept = new Set(keepNewest(groups, room));

@@ -202,6 +202,12 @@ export class CallJournal {
     return record;
   }
 
+  /** Frees the memory of a call's record. The next {@link recall} reads it from the store. */
+  release(call: string): void {
+    this.results.delete(call);
+    this.known.delete(call);
+  }
+
   /**
    * Stores the result of a call, which must be plain JSON. Returns the stored record, which is that of another
    * attempt if it was first.

@@ -3,7 +3,10 @@ import { Buffer } from 'node:buffer';
 import { isUint8Array } from 'node:util/types';
 import { isRecord, parseJson } from '../../core/values/json';
 
-type Path = readonly (string | number)[];
+export type Path = readonly (string | number)[];
+
+/** The key of a call, and an index in the {@link longTexts} of its result. */
+export type TextSource = readonly [source: string, index: number];
 
 /** References are kept beside the value, so that no text of a model or a tool can pass for one. */
 export interface Packed {
@@ -60,6 +63,14 @@ export function pack(given: unknown, sources: Sources): Packed {
   };
   const value = visit(given, []);
   return { value, ...(texts.length === 0 ? {} : { texts }), ...(urls.length === 0 ? {} : { urls }) };
+}
+
+/** Returns undefined unless a record has the whole string at `path`. */
+export function findSource({ value, texts = [] }: Packed, path: Path): TextSource | undefined {
+  const [, , source, index] = texts.find(([other]) => other.join() === path.join()) ?? [];
+  if (source === undefined || index === undefined) return undefined;
+  const rest = path.reduce((parent, key) => (parent as Record<string, unknown>)[key], value);
+  return rest === '' ? [source, index] : undefined;
 }
 
 /** `readText` returns one of the {@link longTexts} of a source. */

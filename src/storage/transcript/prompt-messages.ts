@@ -6,6 +6,7 @@ import { isRecord } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { PromptMessage, PromptPart } from '../../core/prompts/prompt-message';
 import { isStoredFile } from '../../core/values/stored-file';
+import { parseStub } from './picture-stub';
 
 type Message = LanguageModelV3Message | ModelMessage;
 type Part = Exclude<Message['content'], string>[number];
@@ -56,6 +57,8 @@ function filePart(mediaType: string, given: unknown, name: string | undefined): 
   const data = isRecord(given) && 'type' in given ? (given['data'] ?? given['url']) : given;
   if (ArrayBuffer.isView(data)) return { ...file, bytes: data.byteLength };
   const text = typeof data === 'string' ? data : data instanceof URL ? data.href : '';
+  const stub = parseStub(text);
+  if (stub !== undefined) return { ...file, bytes: stub.reference.bytes };
   // The path of a data URL is the file, and the query of a signed URL is a secret.
   if (text.startsWith('data:')) return file;
   if (!URL.canParse(text)) return { ...file, bytes: Buffer.byteLength(text, 'base64') };

@@ -32,7 +32,7 @@ export class TranscriptReader {
   private readonly texts = new Map<string, Promise<readonly string[]>>();
 
   constructor(
-    private readonly journal: Pick<CallJournal, 'begun' | 'recall'>,
+    private readonly journal: Pick<CallJournal, 'begun' | 'recall' | 'release'>,
     private readonly artifacts: ArtifactStore,
   ) {}
 
@@ -48,11 +48,33 @@ export class TranscriptReader {
     return texts;
   }
 
-  /** Returns the messages after `changes`. Those that `skipped` replaces may be missing. Throws ArtifactMissing. */
-  async readMessages(changes: readonly TranscriptChange[], skipped?: View): Promise<TranscriptMessage[]> {
+  /** Returns one of the texts of {@link readTexts}. Throws ArtifactMissing. */
+  async readText(source: string, index: number): Promise<string> {
+    const text = (await this.readTexts(source))[index];
+    if (text !== undefined) return text;
+    throw new CadreError('ArtifactMissing', `The record of the call ${source} is missing or was changed`);
+  }
+
+  /** Frees the memory of a call's result. The next read gets it from the store. */
+  release(call: string): void {
+    this.texts.delete(call);
+    this.journal.release(call);
+  }
+
+  /**
+   * Returns the messages after `changes`. Those that `skipped` replaces may be missing. `adapt` gets the messages of each
+   * change as soon as they are read. Throws ArtifactMissing.
+   */
+  async readMessages(
+    changes: readonly TranscriptChange[],
+    skipped?: View,
+    adapt = (messages: TranscriptMessage[], _change: TranscriptChange): TranscriptMessage[] => messages,
+  ): Promise<TranscriptMessage[]> {
     const { opening = 0, summary } = skipped ?? {};
     const needed = changes.filter(({ from, length }) => from < opening || length > (summary?.until ?? 0));
-    const added = await mapConcurrently(needed, READ_AT_ONCE, ({ messages }) => this.unpack(messages));
+    const added = await mapConcurrently(needed, READ_AT_ONCE, async (change) =>
+      adapt((await this.unpack(change.messages)) as TranscriptMessage[], change),
+    );
     const all: TranscriptMessage[] = [];
     for (const [index, { from }] of needed.entries()) {
       all.length = from;
@@ -102,10 +124,6 @@ export class TranscriptReader {
   }
 
   unpack(packed: Packed): Promise<unknown> {
-    return unpack(packed, async (source, index) => {
-      const text = (await this.readTexts(source))[index];
-      if (text !== undefined) return text;
-      throw new CadreError('ArtifactMissing', `The record of the call ${source} is missing or was changed`);
-    });
+    return unpack(packed, (source, index) => this.readText(source, index));
   }
 }

@@ -6,13 +6,15 @@ import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
 import type { LanguageModelV3Prompt } from '@ai-sdk/provider';
 import { z } from 'zod';
-import { defineAgent, defineTeam, modelAgent } from '../../../src';
+import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { priceCall } from '../../../src/models/call/price-call';
 import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
 import { deliverFiles } from '../../../src/models/pictures/deliver-files';
 import { ATTACHMENTS_HEADING, PICTURE_WARNING } from '../../../src/models/pictures/picture-texts';
 import { priceOf } from '../../../src/models/cost/prices';
+import { openModel } from '../../../src/models/providers/providers';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
+import { callTask } from '../../../src/testing';
 import type { CallOptions } from '../../../src/testing/call-agent';
 import type { Script, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { loadSdk } from '../../support/sdk-versions';
@@ -373,6 +375,62 @@ describe('fifty screenshots', () => {
     expect(call.reserves?.tokens).toBeLessThan(tokens + 1500);
     expect(call.request).toMatchObject({ prompt });
   });
+});
+
+describe('a picture that has left the memory', () => {
+  /** A request to this model has room for one picture. */
+  const SMALL = 'openai/gpt-4o-mini';
+  const shootFour: Script = ({ turn }) => (turn > 4 ? 'done' : shoot({ label: `s${turn}` }));
+  const ALL = ['tool s1', 'tool s2', 'tool s3', 'tool s4'];
+
+  test('reaches a fallback that has room for it', async () => {
+    const script: Script = (request) =>
+      request.turn > 4 && SMALL.endsWith(request.model) ? { kind: 'error', status: 503 } : shootFour(request);
+    await run({ model: [SMALL, CLAUDE], tools }, script);
+    expect(model.calls.slice(-2).map(({ request }) => listPictures(request))).toEqual([['tool s4'], ALL]);
+  });
+
+  test('reaches the next call of a conversation', async () => {
+    const common = { name: 'desk', description: 'Helps', instructions: 'Look.' };
+    let chosen = SMALL;
+    const desk = modelAgent({ ...common, tools, prepare: () => ({ model: chosen }) });
+    const talk = defineTask({
+      name: 'talk',
+      description: 'Asks twice',
+      input: z.null(),
+      async run(_input, { call }) {
+        await call(desk, 'Go', { conversation: 'one' });
+        chosen = CLAUDE;
+        await call(desk, 'Again', { conversation: 'one' });
+      },
+    });
+    model.becomes(shootFour);
+    await callTask<typeof talk>('talk', null, {
+      config: defineTeam({ cadre: 'pictures', agents: [desk], tasks: [talk] }),
+    });
+    expect(listPictures(last())).toEqual(ALL);
+  });
+
+  test('changes no request of a step or its retry, compared with a loop that keeps all pictures', async () => {
+    const { effect, ...shot } = tools.screen_shot;
+    const loop = { model: await openModel(GPT), instructions: 'Look.', tools: { screen_shot: shot } };
+    const agent = new (loadSdk(6).ToolLoopAgent)(loop);
+    const listRequests = async (name: string, fields: object): Promise<string[][]> => {
+      const artifacts = new FileArtifactStore(`${folder.path}/${name}`);
+      // The sizes make the limit of bytes apply, and some pictures are equal.
+      const script: Script = ({ turn }) =>
+        turn > 30 ? 'done' : shoot({ label: `s${turn % 13}`, bytes: turn % 7 === 0 ? 4_000_000 : 600 });
+      const down: Script = (request) =>
+        request.turn > 25 ? { kind: 'error', status: 503 } : script(request);
+      await expect(run({ maxSteps: 40, ...fields }, down, { artifacts })).rejects.toThrow('503');
+      const before = model.calls.map(({ request }) => listPictures(request));
+      await run({ maxSteps: 40, ...fields }, script, { artifacts, attempt: 2 });
+      expect(model.calls).toHaveLength(6);
+      return [...before, ...model.calls.map(({ request }) => listPictures(request))];
+    };
+    const expected = await listRequests('all', { agent, rights: { screen_shot: { effect } } });
+    expect(await listRequests('stubs', { model: GPT, tools })).toEqual(expected);
+  }, 120_000);
 });
 
 test('a large screenshot causes no summary', async () => {

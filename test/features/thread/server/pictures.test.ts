@@ -126,6 +126,15 @@ test(
   180_000,
 );
 
+test('a later turn gets the pictures that its first model could not read', () =>
+  withChat('unread', {}, async ({ thread }) => {
+    chosen = 'compatible/local';
+    model.becomes(({ turn }) => (turn > 3 ? 'done' : shoot({ label: `s${turn}` })));
+    await say(thread, 'Look.');
+    chosen = CLAUDE;
+    expect((await say(thread, 'again')).map(listPictures)).toEqual([['tool s1', 'tool s2', 'tool s3']]);
+  }));
+
 test('the picture of an MCP tool is erased with its chat', () =>
   withChat('erased', {}, async ({ thread, readStore, remove }) => {
     await say(thread, 'shoot secret 100000');
