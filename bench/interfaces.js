@@ -6,35 +6,16 @@ const { withSystem } = require('./interfaces/system');
 const { printTable } = require('./measure');
 
 const INTERFACES = { cli: 'CLI', client: 'client', route: 'chat route', api: 'workbench', page: 'browser' };
-/** A read is repeated for about this time in ms, because Linux counts CPU time in units of 10 ms. */
-const READ_TIME = 250;
-const ROUNDS_MAXIMUM = 20;
 
-/** Returns the figures of one round of `work`. */
-async function measureRounds(system, work, rounds) {
+/** Measures the first call of `work`, so that no cache of the workbench hides its cost. */
+async function measureCall(system, work) {
   const before = await system.readCounters();
   const began = performance.now();
-  let answer;
-  for (let round = 0; round < rounds; round += 1) answer = await work();
+  const answer = await work();
   const ms = performance.now() - began;
   const after = await system.readCounters();
-  const perRound = (counter) => (after[counter] - before[counter]) / rounds;
-  return {
-    ms: ms / rounds,
-    cpu: perRound('cpu'),
-    requests: perRound('requests'),
-    statements: perRound('statements'),
-    kilobytes: (JSON.stringify(answer)?.length ?? 0) / 1000,
-  };
-}
-
-/** A change runs once. So do a command and a page, which start without a cache each time. */
-async function measureFeature(system, feature, name, team) {
-  const work = () => feature[name](system[name], { ...team, size: team.sizes[feature.grows], by: name });
-  const first = await measureRounds(system, work, 1);
-  const rounds = Math.min(Math.floor(READ_TIME / first.ms), ROUNDS_MAXIMUM);
-  const isRepeated = !feature.changes && name !== 'cli' && name !== 'page' && rounds > 0;
-  return isRepeated ? measureRounds(system, work, rounds) : first;
+  const used = Object.keys(after).map((counter) => [counter, after[counter] - before[counter]]);
+  return { ms, ...Object.fromEntries(used), kilobytes: (JSON.stringify(answer)?.length ?? 0) / 1000 };
 }
 
 function measureScale(scale) {
@@ -45,7 +26,8 @@ function measureScale(scale) {
     for (const feature of FEATURES) {
       console.error(`  ${feature.name}`);
       for (const name of Object.keys(INTERFACES).filter((one) => feature[one] && system[one])) {
-        const figures = await measureFeature(system, feature, name, team);
+        const given = { ...team, size: team.sizes[feature.grows], by: name };
+        const figures = await measureCall(system, () => feature[name](system[name], given));
         cells.push({ feature, name, figures });
       }
     }

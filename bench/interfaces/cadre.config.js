@@ -18,7 +18,9 @@ function scriptedAgent(name, options) {
 }
 
 const support = scriptedAgent('support', {
-  tools: { find: { description: 'Finds an order', input: order, effect: 'read', trusted: true, run: lookUp } },
+  tools: {
+    find: { description: 'Finds an order', input: order, effect: 'read', trusted: true, run: lookUp },
+  },
 });
 const clerk = scriptedAgent('clerk', {
   tools: {

@@ -13,7 +13,10 @@ const makeRows = (size) => Array.from({ length: size }, (_, row) => ({ name: `ro
 
 /** Returns a feature that starts a task and waits for its result. `size` replaces the size of its work. */
 function defineStart(name, grows, task, { size, ...scope } = {}) {
-  const makeInput = (work) => ({ name: `${task}-${scope.tenant ?? 'team'}-${work.by}`, size: size ?? work.size });
+  const makeInput = (work) => ({
+    name: `${task}-${scope.tenant ?? 'team'}-${work.by}`,
+    size: size ?? work.size,
+  });
   const flags = scope.tenant === undefined ? '' : ` --tenant ${scope.tenant}`;
   return {
     name,
@@ -203,10 +206,15 @@ const CHANGES = [
   {
     name: 'chat turn',
     grows: 'turns',
-    cli: (cli) => cli(`chat support --thread long --tenant ${tenant} --no-worker`, 'cli: call find 1 times\n'),
+    cli: (cli) =>
+      cli(`chat support --thread long --tenant ${tenant} --no-worker`, 'cli: call find 1 times\n'),
     client: (client) => runTurn(client, 'long', 'client'),
     route(post) {
-      const message = { id: 'route', role: 'user', parts: [{ type: 'text', text: 'route: call find 1 times' }] };
+      const message = {
+        id: 'route',
+        role: 'user',
+        parts: [{ type: 'text', text: 'route: call find 1 times' }],
+      };
       return post('/api/chat', { id: 'long', trigger: 'submit-message', messages: [message] });
     },
   },
@@ -214,7 +222,8 @@ const CHANGES = [
     name: 'answer one approval',
     grows: 'approvals',
     cli: (cli, { questions: [{ step, hash }] }) => cli(`answer approvals ${step} yes --hash ${hash}`),
-    client: (client, { questions: [, { step, hash }] }) => client.task('approvals').answer(step, 'yes', { hash }),
+    client: (client, { questions: [, { step, hash }] }) =>
+      client.task('approvals').answer(step, 'yes', { hash }),
     api: (api, { questions: [, , { step, hash }] }) =>
       api('answer', { id: 'approvals', step, hash, answer: 'yes', by: '', note: '' }),
   },

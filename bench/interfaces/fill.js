@@ -14,7 +14,7 @@ const SIZES = {
   threads: 10,
   entries: 200,
   notes: 10,
-  sessions: 2,
+  sessions: 1,
 };
 
 const USER = { owner: 'ada', tenant: 'acme' };
@@ -53,8 +53,9 @@ async function fillTeam(client, scale) {
     runTask(client, 'book', 'steps', sizes.steps),
     runTask(client, 'read', 'calls', sizes.calls),
     runTask(client, 'post', 'notes', sizes.notes),
-    runTask(client, 'learn', 'team-entries', sizes.entries),
-    runTask(client, 'learn', 'tenant-entries', sizes.entries, { tenant }),
+    // One attempt cannot add all entries.
+    repeat(scale, (part) => runTask(client, 'learn', `team-${part}`, SIZES.entries), 1),
+    repeat(scale, (part) => runTask(client, 'learn', `tenant-${part}`, SIZES.entries, { tenant }), 1),
     startWaiting(client, 'approvals', sizes.approvals),
     repeat(sizes.turns, (turn) => runTurn(client, 'long', `turn-${turn}`), 1),
     repeat(sizes.tasks, (index) => runTask(client, 'refund', `refund-${index}`, 1, { tenant })),

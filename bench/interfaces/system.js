@@ -49,7 +49,10 @@ async function startRoute({ env, cwd }, stack) {
   const web = new Workers(join(__dirname, 'web.js'), { port }, env, cwd);
   stack.defer(() => web.stop());
   await web.add();
-  return (path, body) => post(`http://127.0.0.1:${port}${path}`, body);
+  const route = (path, body) => post(`http://127.0.0.1:${port}${path}`, body);
+  // The first request loads the client.
+  await route('/history', { thread: 'none' });
+  return route;
 }
 
 /** Returns `api`, which calls a function of the workbench, and `page`, which is absent without a browser. */
@@ -97,7 +100,11 @@ async function withSystem(work) {
   });
   const direct = { ...env, TEMPORAL_ADDRESS: `127.0.0.1:${temporal.port}` };
   keep(
-    await start(process.execPath, [CLI, 'worker', ...CONFIG], { env: direct, cwd, ready: temporal.checkWorker }),
+    await start(process.execPath, [CLI, 'worker', ...CONFIG], {
+      env: direct,
+      cwd,
+      ready: temporal.checkWorker,
+    }),
   );
   return await work({
     cli: openCli({ env, cwd }),
