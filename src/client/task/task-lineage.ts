@@ -3,9 +3,8 @@ import type { Client } from '@temporalio/client';
 import { forkId, resumeId } from '../../core/naming/names';
 import { type ExecutionStatus, executionStatus } from '../listing/execution-status';
 import { forkMemo } from './fork';
-import { isNotFound } from '../connection/grpc-status';
-import { omitUndefined } from '../../core/values/omit-undefined';
 import { undoStatusOf } from './undo-status';
+import { describeWorkflow } from './shared-reads';
 
 /** A task with the tasks that were forked from it or resumed it. */
 export interface TaskLineage {
@@ -32,12 +31,12 @@ function oldestAncestor(id: string): string {
 }
 
 async function lineage(client: Client, id: string): Promise<TaskLineage> {
-  const found = await describe(client, id);
+  const found = await describeWorkflow(client, id);
   const of = forkMemo(found?.memo);
   const children: TaskLineage[] = [];
-  const resumed = await describe(client, resumeId(id));
+  const resumed = await describeWorkflow(client, resumeId(id));
   if (resumed !== undefined) children.push({ ...(await lineage(client, resumeId(id))), resumes: true });
-  for (let index = 1; (await describe(client, forkId(id, index))) !== undefined; index += 1) {
+  for (let index = 1; (await describeWorkflow(client, forkId(id, index))) !== undefined; index += 1) {
     children.push(await lineage(client, forkId(id, index)));
   }
   return {
@@ -47,17 +46,4 @@ async function lineage(client: Client, id: string): Promise<TaskLineage> {
     ...(found && undoStatusOf(found) ? { undoes: true } : {}),
     children,
   };
-}
-
-async function describe(
-  client: Client,
-  id: string,
-): Promise<{ status: { name: string }; memo?: Record<string, unknown> } | undefined> {
-  try {
-    const { status, memo } = await client.workflow.getHandle(id).describe();
-    return { status, ...omitUndefined({ memo }) };
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
 }

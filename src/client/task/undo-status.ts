@@ -2,11 +2,11 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { RESUMES, UNDO_MEMO, resumeId } from '../../core/naming/names';
 import type { UndoStatus } from '../../core/saga/take-back';
-import { unlessNotFound } from '../connection/grpc-status';
+import { describeWorkflow } from './shared-reads';
 
 /** Returns the workflows `ID.resume`, `ID.resume.resume` and so on, as far as they exist. */
 export async function describeResumes(client: Client, id: string): Promise<WorkflowExecutionDescription[]> {
-  const next = await client.workflow.getHandle(resumeId(id)).describe().catch(unlessNotFound);
+  const next = await describeWorkflow(client, resumeId(id));
   return next === undefined ? [] : [next, ...(await describeResumes(client, next.workflowId))];
 }
 
@@ -34,7 +34,7 @@ export async function findUndo(
   id: string,
 ): Promise<{ readonly id: string; readonly status: UndoStatus } | undefined> {
   const resumes = await describeResumes(client, id);
-  const task = resumes[0] && (await client.workflow.getHandle(id).describe().catch(unlessNotFound));
+  const task = resumes[0] && (await describeWorkflow(client, id));
   const last = task && resumesEarlierRun(resumes[0], task.runId) ? undefined : resumes.at(-1);
   const status = last && undoStatusOf(last);
   return last && status && { id: last.workflowId, status };

@@ -1,6 +1,5 @@
 /** Undoes a completed task, turn or batch by its id. */
 import type { WorkflowExecutionDescription } from '@temporalio/client';
-import { unlessNotFound } from '../../../client/connection/grpc-status';
 import type { TaskSource } from '../../../client/task/task-source';
 import { CadreError } from '../../../core/errors/failures';
 import {
@@ -18,6 +17,7 @@ import type { PreviewSource } from './preview-source';
 import { undoRefused } from './refusal';
 import { checkEffects, previewTask, undoTask } from './task-undo';
 import { BatchIndex } from '../../batch/client/batch-index';
+import { describeWorkflow } from '../../../client/task/shared-reads';
 
 /** Throws TaskNotFound, UndoRefused. */
 export async function previewUndo(source: PreviewSource, id: string): Promise<UndoPreview> {
@@ -45,7 +45,7 @@ async function describeTarget(source: TaskSource, id: string): Promise<WorkflowE
   const batch = parseRowId(originalId(id))?.batch;
   if (batch !== undefined && (await inputOfRun(temporal, batch)) !== undefined)
     throw undoRefused(id, `it is a row. To undo all rows, run \`cadre undo ${batch}\``);
-  const found = await temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
+  const found = await describeWorkflow(temporal, id);
   if (found?.type === UNDO_BATCH_WORKFLOW) return describeTarget(source, originalId(id));
   if (found !== undefined && SERVICE_WORKFLOWS.includes(found.type))
     throw undoRefused(id, `it is a workflow of type ${found.type}, not a task, turn or batch`);

@@ -5,7 +5,7 @@ import { failureInfo } from '../../../core/errors/failure-info';
 import { readRunningTask } from '../client/read-running-task';
 import { retryTarget } from '../client/retry-target';
 import { findWaitingUndos, listStranded, listWaitingTasks } from '../client/selection/find-waits';
-import { describeWorkflow } from '../client/selection/run-undo';
+import { describeWorkflow } from '../../../client/task/shared-reads';
 import type { RunToUndo } from '../core/selection-undo';
 import { moveUndo } from './move-undo';
 import type { UndoWorker } from './undo-worker';

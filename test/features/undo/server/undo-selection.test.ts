@@ -189,6 +189,28 @@ test('the printed command undoes only the runs that were shown, newest first and
   await until(async () => (await listSelectionUndos(client).next()).done === false);
 });
 
+test('the parts of a preview share one read of each history, and describe no workflow twice', async () => {
+  const ids = ['counted1', 'counted2', 'counted3'];
+  await complete('plain', 'counted', ...ids);
+  await preview({ tenant: 'counted' }, ids.length);
+  const listReads = async (work: () => Promise<unknown>): Promise<string[][]> => {
+    const spies = (['getWorkflowExecutionHistory', 'describeWorkflowExecution'] as const).map((method) =>
+      jest.spyOn(client.temporal.workflowService, method),
+    );
+    await work();
+    const read = spies.map(({ mock }) => mock.calls.map(([{ execution }]) => execution?.workflowId ?? ''));
+    for (const spy of spies) spy.mockRestore();
+    return read.map((all) => all.filter((id) => id.startsWith('counted')).sort());
+  };
+  const listRelatives = (id: string): string[] => [id, `${id}.fork-1`, `${id}.resume`];
+  const [histories, described] = await listReads(() => client.previewUndo({ tenant: 'counted' }));
+  // The selection also reads each history, because the memo of a task without model calls has no labels.
+  expect(histories).toEqual(ids.flatMap((id) => [id, id]));
+  expect(described).toEqual(ids.flatMap(listRelatives));
+  const ofOne = await listReads(() => client.task('counted1').previewUndo());
+  expect(ofOne).toEqual([['counted1'], listRelatives('counted1')]);
+});
+
 test('an undo that waits for a person frees its slot, and holds the tasks that had its key before', async () => {
   const late = await client.start('caller', { order: 'a2' }, { id: 'a2', tenant: 'waits' });
   await complete('queued', 'waits', 'b1', 'a1');

@@ -1,17 +1,14 @@
 /** Reads the effects of a task, turn or batch, with those of its maps and jobs. */
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
-import { PRESENT_RUN, readFacts } from '../../../../client/event-log/history-reader';
 import { readThreadOfTask } from '../../../../client/listing/read-thread';
 import { sharedSteps } from '../../../../client/saga/undone';
-import { lastState } from '../../../../client/task/last-state';
+import { lastState, noteStepTime, readLastRun, readTimedRuns } from '../../../../client/task/last-state';
 import { mapBatchId } from '../../../../core/delegation/map';
 import { idempotencyKey } from '../../../../core/attempt/envelope';
 import { BATCH_MEMO, BATCH_WORKFLOW } from '../../../../core/naming/names';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { rowTaskId } from '../../../../core/task/rows';
-import type { TaskEvent } from '../../../../core/event-log/event';
-import { TaskProjection } from '../../../../core/event-log/projection';
 import { type TaskState, rootOfStep } from '../../../../core/event-log/state';
 import { jobOfTask } from '../../../../core/thread/job';
 import { callStoreOfRow } from '../../../../storage/calls/call-places';
@@ -128,7 +125,7 @@ async function readBatchEffects(client: UndoClient, id: string, batch: BatchInpu
       const [record, own] = [results.get(row), entries.get(row) ?? []];
       const run = new RowState(own);
       const times = new Map<string, number>();
-      for (const { at, events } of own) for (const event of events) noteTime(times, event, at);
+      for (const { at, events } of own) for (const event of events) noteStepTime(times, event, at);
       const startedAt = own[0]?.at ?? 0;
       // The journal has no event for the end of a row.
       const state: TaskState = {
@@ -168,24 +165,16 @@ async function readTimedState(
   first: string,
   last: string,
 ): Promise<Omit<TimedState, 'calls'>> {
-  const times = new Map<string, number>();
-  let startedAt = Infinity;
-  const read = async (id: string, options: { firstRunId?: string }): Promise<TaskState> => {
-    const projection = new TaskProjection();
-    for await (const fact of readFacts(temporal, id, options)) {
-      startedAt = Math.min(startedAt, fact.time);
-      for (const event of projection.next(fact)) noteTime(times, event, fact.time);
-    }
-    return projection.state;
-  };
-  const state = await read(last, { firstRunId: PRESENT_RUN });
+  const lastRun = await readLastRun(temporal, last);
+  const { state } = lastRun;
+  const times = new Map(lastRun.times);
+  let { startedAt } = lastRun;
   // Earlier runs and workflows have the times of the steps that the last one has started with.
   if (Object.entries(state.steps).some(([id, { kind }]) => kind === 'completed' && !times.has(id)))
-    for (const id of new Set([first, last])) await read(id, {}).catch(unlessNotFound);
+    for (const id of new Set([first, last])) {
+      const all = await readTimedRuns(temporal, id).catch(unlessNotFound);
+      startedAt = Math.min(startedAt, all?.startedAt ?? Infinity);
+      for (const [step, time] of all?.times ?? []) times.set(step, Math.max(time, times.get(step) ?? 0));
+    }
   return { state, times, startedAt };
-}
-
-function noteTime(times: Map<string, number>, event: TaskEvent, time: number): void {
-  if (event.type === 'stepScheduled' || event.type === 'stepCompleted')
-    times.set(event.step, Math.max(time, times.get(event.step) ?? 0));
 }

@@ -1,13 +1,14 @@
 /** Finds the compensations of a run that wait for a person. Their causes may have private text, so they are never stored. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { listed } from '../../../../client/listing/listed';
+import { describeWorkflow } from '../../../../client/task/shared-reads';
 import { NEEDS_ATTENTION, UNDO_BATCH_WORKFLOW, originalId } from '../../../../core/naming/names';
 import { oneLine } from '../../../../core/text/one-line';
 import { parseRowId } from '../../../../core/task/rows';
 import { readRunningTask } from '../read-running-task';
 import type { RunToUndo } from '../../core/selection-undo';
 import { makeStrandedCheck } from './find-stranded';
-import { describeChain, describeWorkflow } from './run-undo';
+import { describeChain } from './run-undo';
 
 const CAUSE_LENGTH = 400;
 

@@ -4,9 +4,9 @@ import type { Version } from '../../../../client/deployment/versions';
 import { listBatchRuns } from '../../../../client/listing/select-tasks';
 import { formatVersion, readVersions } from '../../../../client/listing/ran-on-version';
 import { describeResumes, undoStatusOf } from '../../../../client/task/undo-status';
+import { describeWorkflow } from '../../../../client/task/shared-reads';
 import { BATCH_WORKFLOW } from '../../../../core/naming/names';
 import type { RunToUndo, UndoWarning } from '../../core/selection-undo';
-import { describeWorkflow } from './run-undo';
 
 export async function warnOfOtherVersions(
   temporal: Client,

@@ -26,6 +26,7 @@ import { READS_AT_ONCE } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
 import { warnOfLosses } from './warn-of-losses';
 import { readClock } from '../../../../client/clock';
+import { withSharedReads } from '../../../../client/task/shared-reads';
 
 /** `before`: the number of earlier turns in its thread. */
 type SelectedTurn = { readonly run: SelectedRun; readonly before: number };
@@ -64,14 +65,9 @@ export async function buildPreview(source: UndoClient, request: PreviewRequest):
     id,
     ...omitUndefined({ called, onlyAsCaller }),
   }));
-  const { previews, laterTurns } = await previewAll(client, selected);
-  const effects = new Map(
-    await mapConcurrently(
-      previews,
-      READS_AT_ONCE,
-      async (one) => [one.run.id, await listRunEffects(client, one)] as const,
-    ),
-  );
+  const { runs, laterTurns } = await previewAll(client, selected);
+  const previews = runs.map(({ preview }) => preview);
+  const effects = new Map(runs.map((one) => [one.preview.run.id, one.effects]));
   const undoable = previews.filter((one) => one.kind === 'undoable').sort((a, b) => b.at - a.at);
   const ids = new Set(undoable.map(({ run }) => run.id));
   const withRows = <Run extends SelectedRun>(run: Run): Run => {
@@ -122,9 +118,24 @@ function warnOfUnreadEffects(effects: ReadonlyMap<string, RunEffects>): UndoWarn
   );
 }
 
+interface ReadRun {
+  readonly preview: RunPreview;
+  readonly effects: RunEffects;
+}
+
 interface Previews {
-  readonly previews: RunPreview[];
+  readonly runs: ReadRun[];
   readonly laterTurns: string[];
+}
+
+/** Makes the preview and the rows of a run from the same reads. */
+async function readRun(
+  client: UndoClient,
+  makePreview: (reader: UndoClient) => Promise<RunPreview>,
+): Promise<ReadRun> {
+  const reader = { ...client, temporal: withSharedReads(client.temporal) };
+  const preview = await makePreview(reader);
+  return { preview, effects: await listRunEffects(reader, preview) };
 }
 
 async function previewAll(client: UndoClient, selected: readonly SelectedRun[]): Promise<Previews> {
@@ -136,12 +147,14 @@ async function previewAll(client: UndoClient, selected: readonly SelectedRun[]):
   for (const turn of starts)
     if (turn.key !== undefined) threads.set(turn.key, [...(threads.get(turn.key) ?? []), turn]);
   const others = starts.filter(({ key }) => key === undefined);
-  const ofOthers = await mapConcurrently(others, READS_AT_ONCE, ({ run }) => previewRun(client, run));
+  const ofOthers = await mapConcurrently(others, READS_AT_ONCE, ({ run }) =>
+    readRun(client, (reader) => previewRun(reader, run)),
+  );
   const ofThreads = await mapConcurrently([...threads], READS_AT_ONCE, ([key, turns]) =>
     previewThread(client, key, turns),
   );
   return {
-    previews: [...ofOthers, ...ofThreads.flatMap(({ previews }) => previews)],
+    runs: [...ofOthers, ...ofThreads.flatMap(({ runs }) => runs)],
     laterTurns: ofThreads.flatMap(({ laterTurns }) => laterTurns),
   };
 }
@@ -156,25 +169,24 @@ async function previewThread(
   const transcript = new Transcript(client.artifacts, key);
   const owner = await transcript.owner.read();
   const undoneFirst = new Set<string>();
-  const previews: RunPreview[] = [];
   let oldest: { before: number; at: number } | undefined;
-  for (const { run, before } of turns.toSorted((a, b) => b.before - a.before)) {
+  const previewTurn = async (reader: UndoClient, { run, before }: SelectedTurn): Promise<RunPreview> => {
     const own = jobs.filter(({ turn }) => originalId(turn) === run.id).map(({ id }) => id);
-    const preview = await previewRun({ ...client, undoneFirst }, run, own);
-    if (preview.kind === 'left') {
-      previews.push(preview);
-      continue;
-    }
+    const preview = await previewRun({ ...reader, undoneFirst }, run, own);
+    if (preview.kind === 'left') return preview;
     // The order of the transcript counts, even if an older turn was resumed later.
     oldest = { before, at: Math.min(preview.at, oldest?.at ?? Infinity) };
     undoneFirst.add(run.id);
     const owners = preview.owners.concat(owner ?? []);
-    previews.push({ ...preview, at: oldest.at, owners, keys: new Map(preview.keys).set(key, before) });
-  }
-  if (oldest === undefined) return { previews, laterTurns: [] };
+    return { ...preview, at: oldest.at, owners, keys: new Map(preview.keys).set(key, before) };
+  };
+  const runs: ReadRun[] = [];
+  for (const turn of turns.toSorted((a, b) => b.before - a.before))
+    runs.push(await readRun(client, (reader) => previewTurn(reader, turn)));
+  if (oldest === undefined) return { runs, laterTurns: [] };
   const entries = await transcript.readEntries(oldest.before, (await transcript.state(oldest.before)).ended);
   const gone = new Set([...undoneFirst, ...(await transcript.readUndone(0))]);
-  return { previews, laterTurns: entries.map(({ turn }) => turn).filter((turn) => !gone.has(turn)) };
+  return { runs, laterTurns: entries.map(({ turn }) => turn).filter((turn) => !gone.has(turn)) };
 }
 
 function sumByName<Item extends UndoItem>(items: readonly Item[]): Item[] {

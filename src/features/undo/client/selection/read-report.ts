@@ -3,6 +3,7 @@ import { type ExecutionStatus, executionStatus } from '../../../../client/listin
 import { listed } from '../../../../client/listing/listed';
 import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/naming/names';
 import { errorOfRun } from '../../../batch/client/batch-workflow';
+import { describeWorkflow } from '../../../../client/task/shared-reads';
 import { hasStopped } from '../../core/recovery';
 import { listBlockers } from '../../core/run-order';
 import {
@@ -13,7 +14,7 @@ import {
 } from '../../core/selection-undo';
 import { dropWorkerWarnings } from './check-workers';
 import { addCauses, formatStop } from './report-causes';
-import { describeWorkflow, refreshRuns } from './run-undo';
+import { refreshRuns } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
 
 /** Lists the started undos whose history the server still has, running ones first. */

@@ -1,9 +1,8 @@
 /** Collects what a run shares with other runs, and what its undo cannot bring back. Keys and owners are never stored. */
 import type { Client } from '@temporalio/client';
-import { PRESENT_RUN, readFacts } from '../../../../client/event-log/history-reader';
+import { readLastRun } from '../../../../client/task/last-state';
 import { isRemoval } from '../../../../core/crdt/collection';
 import { addressOf } from '../../../../core/crdt/reversal';
-import { TaskProjection } from '../../../../core/event-log/projection';
 import { tenantOfTarget, userOfTarget } from '../../../../core/crdt/saving/saves';
 import type { TaskState } from '../../../../core/event-log/state';
 import type { ArtifactStore } from '../../../../storage/artifact-store';
@@ -100,10 +99,6 @@ export async function readTask(
   temporal: Client,
   { workflowId, startTime }: { readonly workflowId: string; readonly startTime: Date },
 ): Promise<{ state: TaskState; at: number }> {
-  const projection = new TaskProjection();
-  let at = startTime.getTime();
-  for await (const fact of readFacts(temporal, workflowId, { firstRunId: PRESENT_RUN }))
-    for (const { type } of projection.next(fact))
-      if (type === 'dequeued' || type === 'lockAcquired') at = fact.time;
-  return { state: projection.state, at };
+  const { state, acquiredAt } = await readLastRun(temporal, workflowId);
+  return { state, at: acquiredAt ?? startTime.getTime() };
 }

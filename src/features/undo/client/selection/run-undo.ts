@@ -1,11 +1,11 @@
 /** Starts and watches the undo of one run in a selection. */
 import { type Client, type WorkflowExecutionDescription, isGrpcServiceError } from '@temporalio/client';
 import { waitForResult } from '../../../../client/event-log/waiting-reader';
-import { unlessNotFound } from '../../../../client/connection/grpc-status';
 import { executionStatus } from '../../../../client/listing/execution-status';
 import { lastState } from '../../../../client/task/last-state';
 import type { TaskSource } from '../../../../client/task/task-source';
 import { describeResumes, resumesEarlierRun, undoStatusOf } from '../../../../client/task/undo-status';
+import { describeWorkflow } from '../../../../client/task/shared-reads';
 import { failureInfo } from '../../../../core/errors/failure-info';
 import { errorChain } from '../../../../core/errors/key-failure';
 import { NEEDS_ATTENTION, TASK_WORKFLOW, UNDO_BATCH_WORKFLOW } from '../../../../core/naming/names';
@@ -27,13 +27,6 @@ interface Chain {
   /** The last workflow that did the work. Absent if it was deleted or has expired. */
   readonly work: WorkflowExecutionDescription | undefined;
   readonly undoing: WorkflowExecutionDescription | undefined;
-}
-
-export function describeWorkflow(
-  temporal: Client,
-  id: string,
-): Promise<WorkflowExecutionDescription | undefined> {
-  return temporal.workflow.getHandle(id).describe().catch(unlessNotFound);
 }
 
 export async function describeChain(temporal: Client, id: string): Promise<Chain> {

@@ -8,9 +8,10 @@ import {
   selectionUndoId,
 } from '../../core/selection-undo';
 import { type PreviewRecords, listWrites } from './preview-records';
-import { describeWorkflow, isOutage } from './run-undo';
+import { isOutage } from './run-undo';
 import { TASK_LISTS, type TaskList, TaskListRecords } from './task-list-records';
 import { type UndoClient, UndoRecords } from './undo-records';
+import { describeWorkflow } from '../../../../client/task/shared-reads';
 
 const DELETED = '(deleted)';
 

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { unlessNotFound } from '../../../../client/connection/grpc-status';
+import { describeWorkflow } from '../../../../client/task/shared-reads';
 import { backoff } from '../../../../core/time/backoff';
 import { CadreError, inputInvalid } from '../../../../core/errors/failures';
 import { UNDO_SELECTION_WORKFLOW, taskQueue } from '../../../../core/naming/names';
@@ -16,7 +17,6 @@ import {
 import { listWaitingTasks } from './find-waits';
 import { validToken } from './preview-records';
 import { readReport } from './read-report';
-import { describeWorkflow } from './run-undo';
 import { type UndoClient, UndoRecords } from './undo-records';
 
 export interface SelectionUndoOptions {

@@ -5,6 +5,7 @@ import type { FixedSelection } from '../../../../core/task/selection';
 import { mapConcurrently } from '../../../../util/map-concurrently';
 import type { UndoWarning } from '../../core/selection-undo';
 import type { TaskSource } from '../../../../client/task/task-source';
+import { withSharedReads } from '../../../../client/task/shared-reads';
 import type { UndoPreview } from '../../core/preview';
 import { previewUndo } from '../undo';
 import { warnOfLaterWork } from './later-work';
@@ -40,11 +41,12 @@ export async function warnOfLosses(
 /** Previews the undo of one task, turn or batch. Throws TaskNotFound, UndoRefused. */
 export async function previewWithWarnings(source: TaskSource, id: string): Promise<UndoPreview> {
   const reader = new TraceReader();
-  const preview = await previewUndo({ ...source, onRow: reader.add }, id);
+  const temporal = withSharedReads(source.temporal);
+  const preview = await previewUndo({ ...source, temporal, onRow: reader.add }, id);
   const run = originalId(id);
-  const { work } = await describeChain(source.temporal, run);
+  const { work } = await describeChain(temporal, run);
   if (work === undefined || preview.undoes.length === 0) return preview;
-  const task = work.type === BATCH_WORKFLOW ? undefined : await readTask(source.temporal, work);
+  const task = work.type === BATCH_WORKFLOW ? undefined : await readTask(temporal, work);
   if (task !== undefined) reader.add(task.state);
   const { keys, removed } = await reader.read(source.artifacts, task?.at ?? work.startTime.getTime());
   const client = { ...source, cadre: work.taskQueue };
