@@ -108,7 +108,7 @@ const NO_COST: Cost = {
 };
 
 /** Adds up the rows with the same `model` field, which contains the name of the group. */
-function costsOf(rows: readonly ModelUsage[]): Cost[] {
+export function costsOf(rows: readonly ModelUsage[]): Cost[] {
   return addUsage(rows).map(({ model: key, ...cost }) => ({ key, ...cost }));
 }
 

@@ -4,6 +4,10 @@ import { ScriptedModel } from '../../../../src/testing/scripted-model';
 import { ROOT, jsonLines } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 
+const { startRequestCounter } = require('../../../../bench/interfaces/request-counter') as {
+  startRequestCounter: (port: number) => Promise<{ port: number; count: number; stop: () => void }>;
+};
+
 let cli: CliStage;
 let model: ScriptedModel;
 
@@ -50,6 +54,24 @@ test('`cadre cost` lists the turns of a thread', async () => {
   expect(jsonLines((await cli.run(['cost', 'lamp', '--json'])).stdout)).toMatchObject([
     { thread: 'lamp', total: { calls: 2 }, latest: [{ cost: { calls: 1 } }, { status: 'failed' }] },
   ]);
+});
+
+test('`cadre cost` sends no request per turn, and shows the cost of each turn as its task does', async () => {
+  await chat('Hi\n', 'clerk --thread one');
+  await chat('Hi\nPlease ship\nHi\n', 'clerk --thread three');
+  const counter = await startRequestCounter(Number(cli.server.address.split(':')[1]));
+  const readCost = async (thread: string) => {
+    const before = counter.count;
+    const { stdout } = await cli.run(['cost', thread, '--json', '--address', `127.0.0.1:${counter.port}`]);
+    const [{ latest }] = jsonLines(stdout) as [{ latest: { turn: string; cost: unknown }[] }];
+    return { latest, requests: counter.count - before };
+  };
+  const [one, three] = [await readCost('one'), await readCost('three')];
+  counter.stop();
+  expect(three.latest).toHaveLength(3);
+  expect(three.requests).toBe(one.requests);
+  const client = await cli.client();
+  for (const { turn, cost } of three.latest) expect(cost).toEqual((await client.task(turn).cost()).total);
 });
 
 test('`cadre cost` fails for an id that is neither a task nor a thread', async () => {
