@@ -7,7 +7,7 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { readLabels } from '../../../client/listing/read-labels';
 import { readThreadOfTask } from '../../../client/listing/read-thread';
-import { type TaskSummary, withLabels } from '../../../client/task/list-tasks';
+import { type ListedTask, type TaskSummary, withLabels } from '../../../client/task/list-tasks';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { type TaskLabels, shortError } from '../../../core/task/labels';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -19,6 +19,9 @@ const KEPT_MAXIMUM = 10_000;
 const AGE_MINIMUM = 5000;
 const RETRY_AFTER = 30_000;
 
+/** A row of a list. Without its `execution`, the server is asked for it. */
+export type ListRow = Pick<ListedTask, 'summary'> & Partial<ListedTask>;
+
 interface Entry {
   readonly labels: Promise<TaskLabels | undefined>;
   until: number;
@@ -29,21 +32,22 @@ export class ListLabels {
 
   constructor(private readonly client: CadreClient) {}
 
-  fill(tasks: readonly TaskSummary[]): Promise<TaskSummary[]> {
-    return mapConcurrently(tasks, READS_AT_ONCE, async (task) => {
-      const labels = task.unreadable ? undefined : await this.recall(task);
-      return labels === undefined ? task : withLabels(task, labels);
+  fill(rows: readonly ListRow[]): Promise<TaskSummary[]> {
+    return mapConcurrently(rows, READS_AT_ONCE, async (row) => {
+      const labels = row.summary.unreadable ? undefined : await this.recall(row);
+      return labels === undefined ? row.summary : withLabels(row.summary, labels);
     });
   }
 
-  private recall(task: TaskSummary): Entry['labels'] {
+  private recall(row: ListRow): Entry['labels'] {
+    const task = row.summary;
     const now = Date.now();
     const key = `${task.runId} ${task.status} ${task.needsAttention}`;
     const known = this.entries.get(key);
     if (known !== undefined && now < known.until) return known.labels;
     const entry: Entry = {
       until: task.status === 'running' ? now + Math.max(AGE_MINIMUM, now - task.startedAt) : Infinity,
-      labels: this.read(task).catch(() => {
+      labels: this.read(row).catch(() => {
         entry.until = now + RETRY_AFTER;
         return undefined;
       }),
@@ -53,13 +57,14 @@ export class ListLabels {
     return entry.labels;
   }
 
-  private async read({ id, runId, kind, status, owner, agents = [] }: TaskSummary): Promise<TaskLabels> {
+  private async read({ summary, execution }: ListRow): Promise<TaskLabels> {
+    const { id, runId, kind, status, owner, agents = [] } = summary;
     const { temporal, cadre } = this.client;
     // The agents of a batch that call no model are only in the logs of its rows, which are too many to read.
     const labels =
       kind === 'batch'
         ? {}
-        : await readLabels(temporal, await temporal.workflow.getHandle(id, runId).describe());
+        : await readLabels(temporal, execution ?? (await temporal.workflow.getHandle(id, runId).describe()));
     return {
       ...labels,
       ...(status === 'failed' &&

@@ -10,7 +10,7 @@ import { rowTaskId } from '../../../core/task/rows';
 import { type TaskSelection, fixSelection, isEmptySelection } from '../../../core/task/selection';
 import type { TaskPage, TasksRequest } from '../api';
 import { FILTER_NAMES, TASK_FILTERS } from '../task-filters';
-import { ListLabels } from './list-labels';
+import { ListLabels, type ListRow } from './list-labels';
 
 /** Number of workflows that a list without a search may read per row. Undone rows of a batch, for example, are not listed. */
 const WORKFLOWS_PER_ROW = 8;
@@ -59,13 +59,14 @@ export class TaskSearch {
     if (!isNarrowed && isEmptySelection(selection)) return this.listLatest(limit);
     const scan = this.openScan(selection, (known) => chooseMaximumAge(request, known));
     const end = scan.checked + this.options.step;
-    const found: TaskSummary[] = [];
+    const found: ListRow[] = [];
     const toPage = async (): Promise<TaskPage> => ({
       ...(await this.toPage(found, limit)),
       ...(Date.now() - scan.startedAt > OUTDATED_AFTER && { readAt: scan.startedAt }),
     });
     for (let next = 0; ; await scan.advance()) {
-      for (const task of scan.tasks.slice(next)) if (matches(task) && hasWords(task, words)) found.push(task);
+      for (const summary of scan.tasks.slice(next))
+        if (matches(summary) && hasWords(summary, words)) found.push({ summary });
       next = scan.tasks.length;
       // The server lists the running tasks first.
       const hasAll = scan.isDone || (onlyRunning && scan.tasks.at(-1)?.endedAt !== undefined);
@@ -82,10 +83,10 @@ export class TaskSearch {
   }
 
   private async listLatest(limit: number, options: { readonly idPrefix?: string } = {}): Promise<TaskPage> {
-    const found: TaskSummary[] = [];
+    const found: ListRow[] = [];
     let workflows = 0;
     for await (const page of this.options.list({ ...options, limit: limit + 1 })) {
-      for (const { summary } of page.tasks) found.push(summary);
+      found.push(...page.tasks);
       workflows += page.workflows;
       if (found.length > limit) break;
       if (workflows >= Math.max(limit * WORKFLOWS_PER_ROW, WORKFLOWS_MINIMUM))
@@ -98,7 +99,7 @@ export class TaskSearch {
     return this.toPage(found, limit);
   }
 
-  private async toPage(found: readonly TaskSummary[], limit: number): Promise<TaskPage> {
+  private async toPage(found: readonly ListRow[], limit: number): Promise<TaskPage> {
     return { tasks: await this.labels.fill(found.slice(0, limit)), more: found.length > limit };
   }
 

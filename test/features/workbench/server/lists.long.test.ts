@@ -16,6 +16,7 @@ import { checkAccessible } from '../../../support/accessible';
 import { agent, step } from '../../../support/agents';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { until } from '../../../support/cli';
+import { countRequests } from '../../../support/count-requests';
 import { Gates } from '../../../support/gates';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 
@@ -89,16 +90,28 @@ afterAll(async () => {
   await cadre.close();
 });
 
+test('the first page of ended tasks asks the server only for the list', async () => {
+  const { client } = cadre;
+  const { calls, value } = await countRequests(client.temporal, () =>
+    new TaskSearch(client).find({ limit: 9 }),
+  );
+  expect(value.tasks).toMatchObject([
+    { id: 'fraud', tenant: 'globex', error: { message: expect.stringContaining('The card was stolen') } },
+    { id: 'late', tenant: 'acme', agents: ['support'] },
+  ]);
+  expect(calls.filter((call) => /^(Describe|Get)WorkflowExecution/.test(call))).toEqual([]);
+});
+
 test('the list has agents that no memo names, and the next poll reads no task again', async () => {
   const { id } = await cadre.client.startSaga({ name: 'a nap', steps: [step('a', 'sleeper')] });
   const readRow = async () => (await api.tasks({ limit: 9 })).tasks.find((task) => task.id === id);
   await until(async () => (await readRow())?.agents?.[0] === 'sleeper');
   await cadre.client.temporal.workflow.getHandle(id).terminate();
   await until(async () => (await readRow())?.status === 'terminated');
-  const describes = jest.spyOn(cadre.client.temporal.workflowService, 'describeWorkflowExecution');
+  const reads = jest.spyOn(cadre.client.temporal.workflowService, 'getWorkflowExecutionHistory');
   expect(await readRow()).toMatchObject({ agents: ['sleeper'] });
-  expect(JSON.stringify(describes.mock.calls)).not.toContain(id);
-  describes.mockRestore();
+  expect(JSON.stringify(reads.mock.calls)).not.toContain(id);
+  reads.mockRestore();
 });
 
 test('the list has the error of a batch, and the owner of a turn that has not named it', async () => {
