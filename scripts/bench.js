@@ -33,7 +33,7 @@ const BENCHMARKS = {
   model: ['ten minutes', 'one minute'],
   overhead: ['ten minutes', 'one minute'],
   growth: ['40 minutes', 'four minutes'],
-  interfaces: ['six minutes', 'four minutes'],
+  interfaces: ['ten minutes', 'six minutes'],
   'long-agents': ['four minutes', 'one minute'],
   'open-chats': ['six minutes', 'one minute'],
   thread: ['five minutes', 'half a minute'],
