@@ -14,6 +14,7 @@ const { withServer } = require('./stack');
 
 const WORKERS = 2;
 const LATENCY = 1000;
+const AT_ONCE = 20;
 /** Time in ms after a result in which the budget settles and the replicas gossip. */
 const AFTERMATH = 8000;
 
@@ -53,20 +54,22 @@ async function measure({ address, folder, version }, model, rounds) {
   try {
     for (let count = 0; count < WORKERS; count += 1) await workers.add();
     // The first task also starts the budget's account and the replicas.
-    await countTask(client, meter);
+    await countTasks(client, meter, 1);
     const tasks = [];
-    while (tasks.length < rounds) tasks.push(await countTask(client, meter));
-    return { versions: [`Node ${process.versions.node}`, `Temporal server ${version}`], tasks };
+    while (tasks.length < rounds) tasks.push(await countTasks(client, meter, 1));
+    const together = { count: AT_ONCE, ...(await countTasks(client, meter, AT_ONCE)) };
+    return { versions: [`Node ${process.versions.node}`, `Temporal server ${version}`], tasks, together };
   } finally {
     await Promise.all([workers.stop(), client.close()]);
     meter.close();
   }
 }
 
-/** Returns the `actions` of one task by workflow type, and its `requests`. The election counts until the result. */
-async function countTask(client, meter) {
+/** Runs tasks at once. Returns their `actions` by workflow type, and their `requests`. The election counts until the last result. */
+async function countTasks(client, meter, atOnce) {
   meter.requests.length = 0;
-  strictEqual(await (await client.start('trip', 'Rome')).result(), 'Done.');
+  const runTask = async () => strictEqual(await (await client.start('trip', 'Rome')).result(), 'Done.');
+  await Promise.all(Array.from({ length: atOnce }, runTask));
   const untilResult = meter.requests.splice(0);
   await delay(AFTERMATH);
   const later = meter.requests.filter(({ id }) => meter.types.get(id) !== ELECTION_WORKFLOW);

@@ -19,19 +19,22 @@ function formatSpread(values) {
   return [median(values), `${Math.min(...values)}–${Math.max(...values)}`];
 }
 
-/** Each of the `tasks` has its `actions` by workflow type, and the number of its `requests`. */
-function tablesOf({ tasks }) {
-  const types = new Set([...Object.keys(PURPOSES), ...tasks.flatMap(({ actions }) => Object.keys(actions))]);
+/** Each of the `tasks` has its `actions` by workflow type, and the number of its `requests`. `together` has the same for `count` tasks at once. */
+function tablesOf({ tasks, together }) {
+  const seen = [...tasks, together].flatMap(({ actions }) => Object.keys(actions));
+  const types = new Set([...Object.keys(PURPOSES), ...seen]);
+  const formatShare = (actions = 0) => (actions / together.count).toFixed(1);
   const totals = tasks.map(({ actions }) => sum(Object.values(actions)));
   const perTask = { actions: median(totals), requests: median(tasks.map(({ requests }) => requests)) };
   return {
     types: [
-      ['workflow type', 'actions per task, p50', 'range'],
+      ['workflow type', 'actions per task, p50', 'range', `per task, ${together.count} at once`],
       ...[...types].map((type) => [
         `\`${type}\`: ${PURPOSES[type] ?? 'other work'}`,
         ...formatSpread(tasks.map(({ actions }) => actions[type] ?? 0)),
+        formatShare(together.actions[type]),
       ]),
-      ['**all**', ...formatSpread(totals)],
+      ['**all**', ...formatSpread(totals), formatShare(sum(Object.values(together.actions)))],
     ],
     limits: [
       ['this team', 'default limit per second', 'per task', 'tasks per second'],
