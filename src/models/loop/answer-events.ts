@@ -1,4 +1,6 @@
 /** Names the events of the latest answer for one run of the loop, so that each listener gets them once. */
+import type { ToolExecutionOptions } from 'ai';
+import { omitStubs } from '../pictures/omit-stubs';
 import type { AiTool } from '../tools/tool-types';
 import type { HookEvents } from './hook-events';
 import type { StepTranscript } from './transcript';
@@ -25,8 +27,8 @@ export class AnswerEvents {
   wrapListeners(tool: AiTool): object {
     const listeners = TOOL_LISTENERS.filter((name) => tool[name] !== undefined).map((name) => [
       name,
-      (event: { readonly toolCallId: string }) =>
-        this.report(`${name} ${event.toolCallId}`, () => tool[name]?.(event as never)),
+      (event: ToolExecutionOptions) =>
+        this.report(`${name} ${event.toolCallId}`, () => tool[name]?.(omitStubs(event) as never)),
     ]);
     return Object.fromEntries(listeners);
   }

@@ -3,6 +3,7 @@ import { partWriterOf } from '../../activities/streams/part-writer';
 import type { AgentLike } from '../../activities/tasks/step';
 import { assertNever } from '../../core/values/json';
 import { untrusted } from '../../util/untrusted';
+import { omitStubs } from '../pictures/omit-stubs';
 import { RESULT_BYTES, truncateBytes } from './cut-bytes';
 import { describeOutput, isBrowserTool } from './browser-tool';
 import { callTool } from './call-tool';
@@ -51,7 +52,7 @@ export function recordedTool(
       const rule = approvals?.findRule(name, toolCallId);
       const own =
         typeof needsApproval === 'function'
-          ? (input: unknown) => needsApproval(input, options)
+          ? (input: unknown) => needsApproval(input, omitStubs(options))
           : needsApproval;
       let note: string | undefined;
       return callTool(tools, {
@@ -67,7 +68,7 @@ export function recordedTool(
           rule && (() => rule().then(({ type, reason = '' }) => (type === 'denied' ? reason : undefined))),
         step,
         run: (context, input) =>
-          lastOf(execute?.call(tool, input, { ...options, cadre: context }), context, toolCallId)
+          lastOf(execute?.call(tool, input, { ...omitStubs(options), cadre: context }), context, toolCallId)
             .catch((error: unknown) => {
               if (isAdded || error instanceof ModelVisibleError)
                 wording(failureInfo(error).message, { outcome: 'failed' });

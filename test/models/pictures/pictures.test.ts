@@ -5,6 +5,7 @@ import { text as readText } from 'node:stream/consumers';
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
 import type { LanguageModelV3Prompt } from '@ai-sdk/provider';
+import { type ToolExecutionOptions, tool } from 'ai';
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { priceCall } from '../../../src/models/call/price-call';
@@ -409,6 +410,28 @@ describe('a picture that has left the memory', () => {
       config: defineTeam({ cadre: 'pictures', agents: [desk], tasks: [talk] }),
     });
     expect(listPictures(last())).toEqual(ALL);
+  });
+
+  test('is a note in the messages that a tool forwards to another model', async () => {
+    const received: unknown[] = [];
+    const keep = ({ messages }: ToolExecutionOptions): void => void received.push(messages);
+    const look = tool({
+      inputSchema: z.object({}),
+      onInputAvailable: keep,
+      needsApproval: (_input, options) => (keep(options), false),
+      execute: async (_input, { messages }) =>
+        (await loadSdk(6).generateText({ model: await openModel(GPT), messages, maxRetries: 0 })).text,
+    });
+    const script: Script = (request) =>
+      request.turn === 5 && SMALL.endsWith(request.model)
+        ? { kind: 'answer', toolCalls: [{ name: 'look', input: {} }] }
+        : shootFour(request);
+    await run({ model: SMALL, tools: { ...tools, look: { ...look, effect: 'read' } } }, script);
+    const nested = model.calls.find(({ request }) => GPT.endsWith(request.model))?.request as ScriptedRequest;
+    expect(listPictures(nested)).toEqual(['tool s3', 'tool s4']);
+    expect(readTexts(nested)).toContain('is left out, because the request has room only for newer files');
+    expect(received).toHaveLength(2);
+    expect(JSON.stringify(received)).not.toContain('stub-');
   });
 
   test('changes no request of a step or its retry, compared with a loop that keeps all pictures', async () => {
