@@ -6,7 +6,7 @@ import { TemporaryFolder } from '../support/temporary-folder';
 import { measureRetained } from './retained-bytes';
 
 const PICTURE_BYTES = 200_000;
-/** After each of these numbers of screenshots, a request has 11 of them. */
+/** After each of these numbers of screenshots, a request has 11 of them, and the step has 20 in memory. */
 const [FEW, MANY] = [22, 66];
 
 const folder = TemporaryFolder.ofEachTest();
@@ -16,7 +16,7 @@ test.each([
   ['a step with a write tool', 'write', 1],
   ['a retried step', 'read', 3],
 ] as const)(
-  '%s keeps only the pictures that its request contains',
+  '%s keeps only its newest pictures',
   async (_name, effect, attempts) => {
     // With three attempts, each measured request is the first one of its attempt.
     const outages = new Set(attempts === 1 ? [] : [FEW, MANY]);

@@ -217,7 +217,7 @@ export class ModelCalls {
     const named = await NamedRequest.of(request, pictures);
     const shown = named?.request ?? request;
     let priced = price(shown);
-    if (pictures && (await pictures.keepOnly(priced.files)))
+    if (pictures && (await pictures.loadStubs(priced.files)))
       priced = price({ ...shown, prompt: pictures.withHeld(shown.prompt) });
     // Earlier releases find a call by its request, which had no names of files.
     const call = named ? { ...priced.call, request: price(request).call.request } : priced.call;

@@ -44,6 +44,9 @@ import type { WithParts } from './part-list';
 import type { StepTranscript } from './transcript';
 import { countCalls } from './count-calls';
 
+/** Number of released pictures after which the AI SDK's run starts again. Each start checks all messages. */
+const OLD_PICTURES_PER_RUN = 5;
+
 interface RunSetup {
   readonly conversation: WithParts<unknown>;
   readonly models: ModelCalls;
@@ -80,15 +83,15 @@ export class LoopRun implements AdaptedRun {
   private readonly conversation: WithParts<unknown>;
   private readonly transcript: StepTranscript;
   private readonly interruption: Interruption;
-  /** Number of pictures that requests had left out before this run. */
-  private readonly omissions: number | undefined;
+  /** Number of pictures that the transcript had released before this run. */
+  private readonly releasedBefore: number;
 
   constructor(private readonly setup: RunSetup) {
     const { conversation } = setup;
     this.conversation = conversation;
     this.transcript = conversation.transcript;
     this.recorded = setup.recorded;
-    this.omissions = this.transcript.pictures?.omissions;
+    this.releasedBefore = this.transcript.pictures?.released ?? 0;
     this.events = new AnswerEvents(conversation.transcript, setup.events);
     this.interruption = new Interruption(conversation.tools);
     this.adapter = setup.adapter.openRun(this);
@@ -262,7 +265,7 @@ export class LoopRun implements AdaptedRun {
     // An answer without tools could not make the missing calls.
     if (this.missingCalls > 0 && lastCallReason(state, true) !== undefined) return true;
     // The AI SDK keeps the pictures of a run until its end.
-    const hasOldPictures = transcript.pictures?.omissions !== this.omissions;
+    const hasOldPictures = (transcript.pictures?.released ?? 0) - this.releasedBefore >= OLD_PICTURES_PER_RUN;
     const isLong =
       (this.taken.steps >= adapter.stepsPerRun || hasOldPictures) && state.unfinished === undefined;
     const isResumed = this.call.resumed?.hasRemoved === true || recorded?.isImported === true;

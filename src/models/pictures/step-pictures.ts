@@ -1,4 +1,7 @@
-/** Keeps in memory only the pictures of tools that the latest request has contained. The journal has all of them. */
+/**
+ * Keeps in memory only as many pictures of tools as a request can contain. The journal has all of them. The latest request
+ * does not decide, because a tool may pass its `messages` to a model with more room.
+ */
 import { Buffer } from 'node:buffer';
 import { type Packed, type TextSource, findSource } from '../../storage/transcript/packed';
 import { formatStub, parseStub } from '../../storage/transcript/picture-stub';
@@ -11,11 +14,11 @@ import { PICTURES_MAXIMUM } from './picture-room';
 import { type AnyMessage, mapPictures } from './result-files';
 
 export class StepPictures {
-  /** Number of times that a request has left out a picture that was in memory. */
-  omissions = 0;
-  /** The record of each picture, by its stub. Equal pictures have one stub. */
+  /** Number of times that a picture has left the memory. */
+  released = 0;
+  /** The record of each picture, by its stub, the oldest first. Equal pictures have one stub. */
   private readonly sources = new Map<string, TextSource>();
-  /** The base64 in memory, by its stub. The oldest comes first. */
+  /** The base64 in memory, by its stub. */
   private readonly held = new Map<string, string>();
 
   constructor(private readonly reader: Pick<TranscriptReader, 'readText' | 'release'>) {}
@@ -27,10 +30,10 @@ export class StepPictures {
       const stub = source && makeStub(data);
       if (source === undefined || stub === undefined) return data;
       this.release(stub);
+      this.sources.delete(stub);
       this.sources.set(stub, source);
       this.held.set(stub, data);
-      const [oldest = stub] = this.held.keys();
-      if (this.held.size > PICTURES_MAXIMUM) this.release(oldest);
+      for (const older of [...this.sources.keys()].slice(0, -PICTURES_MAXIMUM)) this.release(older);
       return stub;
     });
   }
@@ -48,18 +51,11 @@ export class StepPictures {
     return this.withHeld(messages);
   }
 
-  /**
-   * Holds the pictures among the `files` of a request, and releases all others. Returns true if some of the files are
-   * stubs, so that the request needs {@link withHeld}. Throws ArtifactMissing.
-   */
-  async keepOnly(files: readonly PromptFile[]): Promise<boolean> {
-    const contents = files.flatMap(({ data }) => (typeof data === 'string' ? data : []));
-    const sent = contents.map((data) => this.findStub(data));
-    const omitted = [...this.held.keys()].filter((stub) => !sent.includes(stub));
-    for (const stub of omitted) this.release(stub);
-    this.omissions += omitted.length;
-    await this.load(sent);
-    return contents.some((data) => parseStub(data) !== undefined);
+  /** Reads the pictures of the stubs among `files`. Returns true if there are any, so the request needs {@link withHeld}. */
+  async loadStubs(files: readonly PromptFile[]): Promise<boolean> {
+    const stubs = files.flatMap(({ data }) => (typeof data === 'string' && parseStub(data) ? data : []));
+    await this.load(stubs);
+    return stubs.length > 0;
   }
 
   /** Returns the stub of a picture in memory, and any other `data` unchanged. */
@@ -82,7 +78,9 @@ export class StepPictures {
 
   private release(stub: string): void {
     const [call] = this.sources.get(stub) ?? [];
-    if (this.held.delete(stub) && call !== undefined) this.reader.release(call);
+    if (!this.held.delete(stub) || call === undefined) return;
+    this.reader.release(call);
+    this.released += 1;
   }
 }
 

@@ -16,6 +16,7 @@ import { priceOf } from '../../../src/models/cost/prices';
 import { openModel } from '../../../src/models/providers/providers';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { callTask } from '../../../src/testing';
+import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import type { CallOptions } from '../../../src/testing/call-agent';
 import type { Script, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { loadSdk } from '../../support/sdk-versions';
@@ -378,11 +379,16 @@ describe('fifty screenshots', () => {
   });
 });
 
-describe('a picture that has left the memory', () => {
+describe('a picture that a request leaves out', () => {
   /** A request to this model has room for one picture. */
   const SMALL = 'openai/gpt-4o-mini';
   const shootFour: Script = ({ turn }) => (turn > 4 ? 'done' : shoot({ label: `s${turn}` }));
   const ALL = ['tool s1', 'tool s2', 'tool s3', 'tool s4'];
+  /** The oldest of these have left the memory. */
+  const MANY = 28;
+  const shootMany: Script = ({ turn }) => (turn > MANY ? 'done' : shoot({ label: `s${turn}` }));
+  const listLabels = (from: number): string[] =>
+    Array.from({ length: MANY + 1 - from }, (_, index) => `tool s${from + index}`);
 
   test('reaches a fallback that has room for it', async () => {
     const script: Script = (request) =>
@@ -391,10 +397,10 @@ describe('a picture that has left the memory', () => {
     expect(model.calls.slice(-2).map(({ request }) => listPictures(request))).toEqual([['tool s4'], ALL]);
   });
 
-  test('reaches the next call of a conversation', async () => {
+  test('is stored whole, and reaches the next call of a conversation', async () => {
     const common = { name: 'desk', description: 'Helps', instructions: 'Look.' };
     let chosen = SMALL;
-    const desk = modelAgent({ ...common, tools, prepare: () => ({ model: chosen }) });
+    const desk = modelAgent({ ...common, tools, maxSteps: 40, prepare: () => ({ model: chosen }) });
     const talk = defineTask({
       name: 'talk',
       description: 'Asks twice',
@@ -405,14 +411,19 @@ describe('a picture that has left the memory', () => {
         await call(desk, 'Again', { conversation: 'one' });
       },
     });
-    model.becomes(shootFour);
+    model.becomes(shootMany);
+    const artifacts = new MemoryArtifacts();
+    const writes = [jest.spyOn(artifacts, 'put'), jest.spyOn(artifacts, 'record')];
     await callTask<typeof talk>('talk', null, {
       config: defineTeam({ cadre: 'pictures', agents: [desk], tasks: [talk] }),
+      artifacts,
     });
-    expect(listPictures(last())).toEqual(ALL);
+    expect(listPictures(last())).toEqual(listLabels(12));
+    const written = writes.flatMap(({ mock }) => mock.calls.flat()).map((one) => Buffer.from(one).toString());
+    expect(written.filter((text) => text.includes('stub-'))).toEqual([]);
   });
 
-  test('is a note in the messages that a tool forwards to another model', async () => {
+  test('reaches a tool that forwards its messages to another model, unless 20 newer ones follow it', async () => {
     const received: unknown[] = [];
     const keep = ({ messages }: ToolExecutionOptions): void => void received.push(messages);
     const look = tool({
@@ -423,12 +434,12 @@ describe('a picture that has left the memory', () => {
         (await loadSdk(6).generateText({ model: await openModel(GPT), messages, maxRetries: 0 })).text,
     });
     const script: Script = (request) =>
-      request.turn === 5 && SMALL.endsWith(request.model)
+      request.turn === MANY + 1 && SMALL.endsWith(request.model)
         ? { kind: 'answer', toolCalls: [{ name: 'look', input: {} }] }
-        : shootFour(request);
-    await run({ model: SMALL, tools: { ...tools, look: { ...look, effect: 'read' } } }, script);
+        : shootMany(request);
+    await run({ model: SMALL, maxSteps: 40, tools: { ...tools, look: { ...look, effect: 'read' } } }, script);
     const nested = model.calls.find(({ request }) => GPT.endsWith(request.model))?.request as ScriptedRequest;
-    expect(listPictures(nested)).toEqual(['tool s3', 'tool s4']);
+    expect(listPictures(nested).slice(-20)).toEqual(listLabels(9));
     expect(readTexts(nested)).toContain('is left out, because the request has room only for newer files');
     expect(received).toHaveLength(2);
     expect(JSON.stringify(received)).not.toContain('stub-');

@@ -127,12 +127,18 @@ test(
 );
 
 test('a later turn gets the pictures that its first model could not read', () =>
-  withChat('unread', {}, async ({ thread }) => {
+  withChat('unread', {}, async ({ thread, readStore }) => {
+    const listLabels = (turn: number): string[] => Array.from({ length: 8 }, (_, at) => `s${turn}-${at}`);
     chosen = 'compatible/local';
-    model.becomes(({ turn }) => (turn > 3 ? 'done' : shoot({ label: `s${turn}` })));
+    model.becomes(({ turn }) => (turn > 3 ? 'done' : shoot(...listLabels(turn).map((label) => ({ label })))));
     await say(thread, 'Look.');
     chosen = CLAUDE;
-    expect((await say(thread, 'again')).map(listPictures)).toEqual([['tool s1', 'tool s2', 'tool s3']]);
+    const newest = [2, 3].flatMap(listLabels).map((label) => `tool ${label}`);
+    const [pictures = []] = (await say(thread, 'again')).map(listPictures);
+    expect(pictures.length).toBeGreaterThanOrEqual(8);
+    expect(pictures).toEqual(newest.slice(-pictures.length));
+    // The oldest pictures had left the memory when the turn was saved.
+    expect(readStore()).not.toContain('stub-');
   }));
 
 test('the picture of an MCP tool is erased with its chat', () =>
