@@ -63,7 +63,7 @@ export class TranscriptReader {
 
   /**
    * Returns the messages after `changes`. Those that `skipped` replaces may be missing. `adapt` gets the messages of each
-   * change as soon as they are read. Throws ArtifactMissing.
+   * change in their order, while later ones are still being read. Throws ArtifactMissing.
    */
   async readMessages(
     changes: readonly TranscriptChange[],
@@ -72,9 +72,13 @@ export class TranscriptReader {
   ): Promise<TranscriptMessage[]> {
     const { opening = 0, summary } = skipped ?? {};
     const needed = changes.filter(({ from, length }) => from < opening || length > (summary?.until ?? 0));
-    const added = await mapConcurrently(needed, READ_AT_ONCE, async (change) =>
-      adapt((await this.unpack(change.messages)) as TranscriptMessage[], change),
-    );
+    let previous = Promise.resolve<TranscriptMessage[]>([]);
+    const added = await mapConcurrently(needed, READ_AT_ONCE, (change) => {
+      previous = Promise.all([this.unpack(change.messages), previous]).then(([messages]) =>
+        adapt(messages as TranscriptMessage[], change),
+      );
+      return previous;
+    });
     const all: TranscriptMessage[] = [];
     for (const [index, { from }] of needed.entries()) {
       all.length = from;

@@ -2,6 +2,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
 import type { LanguageModelV3Prompt } from '@ai-sdk/provider';
@@ -18,7 +19,7 @@ import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { callTask } from '../../../src/testing';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
 import type { CallOptions } from '../../../src/testing/call-agent';
-import type { Script, ScriptedRequest } from '../../../src/testing/scripted-model';
+import type { Script, ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { loadSdk } from '../../support/sdk-versions';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { recordsIn } from '../mcp/records-in';
@@ -443,6 +444,31 @@ describe('a picture that a request leaves out', () => {
     expect(readTexts(nested)).toContain('is left out, because the request has room only for newer files');
     expect(received).toHaveLength(2);
     expect(JSON.stringify(received)).not.toContain('stub-');
+  });
+
+  test('reaches a tool after a retry if it is among the newest 20, even if the store returns older ones last', async () => {
+    const look = tool({
+      inputSchema: z.object({}),
+      execute: async (_input, { messages }) =>
+        (await loadSdk(6).generateText({ model: await openModel(GPT), messages, maxRetries: 0 })).text,
+    });
+    const fields = { model: LOCAL, maxSteps: 40, tools: { ...tools, look: { ...look, effect: 'read' } } };
+    const endWith =
+      (reply: ScriptedReply): Script =>
+      (request) =>
+        request.turn === MANY + 1 && LOCAL.endsWith(request.model) ? reply : shootMany(request);
+    const artifacts = new MemoryArtifacts();
+    await expect(run(fields, endWith({ kind: 'error', status: 503 }), { artifacts })).rejects.toThrow('503');
+    const recall = artifacts.recall.bind(artifacts);
+    jest.spyOn(artifacts, 'recall').mockImplementation(async (key) => {
+      const content = await recall(key);
+      if (content && Buffer.from(content).includes(png('s1'))) await delay(200);
+      return content;
+    });
+    const callLook = endWith({ kind: 'answer', toolCalls: [{ name: 'look', input: {} }] });
+    await run(fields, callLook, { artifacts, attempt: 2 });
+    const nested = model.calls.find(({ request }) => GPT.endsWith(request.model))?.request as ScriptedRequest;
+    expect(listPictures(nested).slice(-20)).toEqual(listLabels(9));
   });
 
   test('changes no request of a step or its retry, compared with a loop that keeps all pictures', async () => {
