@@ -1,7 +1,8 @@
 // Checks that a person in `cadre chat` can find the cost of a turn, and gets advice that applies to a chat.
 import { join } from 'node:path';
+import { unlessNotFound } from '../../../../src/client/connection/grpc-status';
 import { ScriptedModel } from '../../../../src/testing/scripted-model';
-import { ROOT, jsonLines } from '../../../support/cli';
+import { ROOT, jsonLines, until } from '../../../support/cli';
 import { CliStage } from '../../../support/cli-stage';
 
 const { startRequestCounter } = require('../../../../bench/interfaces/request-counter') as {
@@ -72,6 +73,20 @@ test('`cadre cost` sends no request per turn, and shows the cost of each turn as
   expect(three.requests).toBe(one.requests);
   const client = await cli.client();
   for (const { turn, cost } of three.latest) expect(cost).toEqual((await client.task(turn).cost()).total);
+});
+
+test('`cadre cost` shows the cost of a turn whose history was deleted', async () => {
+  await chat('Hi\n', 'clerk --thread expired');
+  const before = await cli.json(['cost', 'expired']);
+  expect(before).toMatchObject({ latest: [{ cost: { calls: 1 } }] });
+  const [{ turn }] = before['latest'] as [{ turn: string }];
+  const { workflow, workflowService } = (await cli.client()).temporal;
+  await workflowService.deleteWorkflowExecution({
+    namespace: cli.server.namespace,
+    workflowExecution: { workflowId: turn },
+  });
+  await until(async () => (await workflow.getHandle(turn).describe().catch(unlessNotFound)) === undefined);
+  expect(await cli.json(['cost', 'expired'])).toEqual(before);
 });
 
 test('`cadre cost` fails for an id that is neither a task nor a thread', async () => {
