@@ -9,10 +9,12 @@ import { isRecord, shownJson } from '../../core/values/json';
 import { EarlierNames } from '../../storage/knowledge/earlier-names';
 import { TenantStore } from '../../storage/knowledge/tenant-store';
 import { mapConcurrently } from '../../util/map-concurrently';
+import { unlessNotFound } from '../connection/grpc-status';
 import { type SelectionSource, selectTasks } from '../listing/select-tasks';
 import type { InboxItem } from '../task/inbox';
 import type { TaskSummary } from '../task/list-tasks';
 import { readTeamRecordTime } from '../team-record/team-record';
+import { keepsTeamKnowledge } from './keeps-team-knowledge';
 import { TemporalReplicas } from './temporal-replicas';
 
 export interface MigrateOptions {
@@ -63,8 +65,7 @@ export async function migrateKnowledge(
 ): Promise<KnowledgeMigration> {
   checkArguments(name, options);
   const { temporal, cadre, artifacts } = client;
-  const upgradedAt = (await readTeamRecordTime(temporal, cadre)) ?? 0;
-  if (upgradedAt === Infinity) {
+  if ((await readTeamRecordTime(temporal, cadre)) === Infinity) {
     const message = `No worker of this release has served the team "${cadre}". Replace its workers first, because earlier ones still write the team's knowledge for tenants`;
     throw new CadreError('ConfigInvalid', message);
   }
@@ -72,7 +73,7 @@ export async function migrateKnowledge(
   const names = new EarlierNames(artifacts, replicas);
   const copied = await names.listCopies(name);
   const to = [...new Set(options.to)].filter((tenant) => !copied.includes(tenant));
-  if (options.force !== true) await refuseEarlierTasks(client, to, upgradedAt);
+  if (options.force !== true) await refuseEarlierTasks(client, to);
 
   const knowledge = await replicas.readAll();
   const collections = knownPlaces(knowledge).flatMap((place) =>
@@ -113,18 +114,14 @@ function noEntries(cadre: string, name: string): CadreError {
 }
 
 /** An earlier task and a new one would not see each other's entries, so both could pay the same invoice. */
-async function refuseEarlierTasks(
-  client: MigrationSource,
-  tenants: readonly string[],
-  upgradedAt: number,
-): Promise<void> {
+async function refuseEarlierTasks(client: MigrationSource, tenants: readonly string[]): Promise<void> {
   if (tenants.length === 0) return;
-  const isEarlier = ({ status, startedAt }: TaskSummary): boolean =>
-    status === 'running' && startedAt < upgradedAt;
+  const isRunning = ({ status }: TaskSummary): boolean => status === 'running';
   const running: string[] = [];
   for (const tenant of tenants)
-    for await (const { id } of selectTasks(client, client.cadre, { tenant }, false, isEarlier))
-      running.push(id);
+    for await (const task of selectTasks(client, client.cadre, { tenant }, false, isRunning))
+      if (task.unreadable || (await keepsTeamKnowledge(client.temporal, task).catch(unlessNotFound)))
+        running.push(task.id);
   if (running.length === 0) return;
   const more = running.length > TASKS_SHOWN ? ` and ${running.length - TASKS_SHOWN} more` : '';
   throw new CadreError(

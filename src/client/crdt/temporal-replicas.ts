@@ -255,7 +255,7 @@ export class TemporalReplicas implements Replicas {
     return decodeKnowledge((await this.readMerged(member)).delta, 'the knowledge');
   }
 
-  /** The first worker that separates tenants creates the team's record, so older entries are from before that. */
+  /** The team's record has the time from which workers separate tenants, so older entries are from before that. */
   async findEarlierNames(): Promise<string[]> {
     const upgradedAt = this.usesRecord ? await readTeamRecordTime(this.client, this.cadre) : undefined;
     return upgradedAt === undefined ? [] : selectEarlierNames(await this.readAll(), upgradedAt);

@@ -22,6 +22,11 @@ export interface TeamRecord {
   readonly encrypted: boolean;
   /** Generation of the release of Cadre that serves the team. Absent until a worker without a version has polled. */
   readonly generation?: number;
+  /**
+   * Time of the first takeover in ms since 1970, if the record is older. Workers of 0.7.0 may have worked until then.
+   * @internal
+   */
+  readonly tookOverAt?: number;
 }
 
 interface Described {
@@ -46,12 +51,12 @@ export async function readTeamRecord(client: Client, cadre: string): Promise<Tea
 }
 
 /**
- * Returns the time at which the record was created, in ms since 1970. Returns Infinity if the team has no record yet,
- * and undefined if the server has no schedules.
+ * Returns the time of the first takeover, or else of the record's creation, in ms since 1970. Returns Infinity if the
+ * team has no record yet, and undefined if the server has no schedules.
  */
 export async function readTeamRecordTime(client: Client, cadre: string): Promise<number | undefined> {
   const described = await describe(client, cadre);
-  return described && (described.createdAt ?? Infinity);
+  return described && (described.record?.tookOverAt ?? described.createdAt ?? Infinity);
 }
 
 /**

@@ -44,11 +44,14 @@ export async function requestAdmission(applicant: Applicant): Promise<readonly s
     if (refusal !== undefined) throw refusal;
     const takesOver = deployment === undefined && current?.generation !== GENERATION;
     awaited = takesOver ? await findOtherReleases(client, cadre, agents) : [];
+    const setsGeneration = takesOver && awaited.length === 0;
+    const isFirstTakeover = setsGeneration && current !== undefined && current.generation === undefined;
     return {
+      ...(isFirstTakeover && { tookOverAt: Date.now() }),
       ...current,
       store: current?.store ?? (await ensureStoreId(artifacts)),
       encrypted: hasKey,
-      ...(takesOver && awaited.length === 0 && { generation: GENERATION }),
+      ...(setsGeneration && { generation: GENERATION }),
     };
   });
   const refusal = compareKey(cadre, record, hasKey);
