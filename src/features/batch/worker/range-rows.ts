@@ -11,6 +11,7 @@ import { abandonedBlocks } from './abandoned-blocks';
 import { readForkedRows } from './forked-rows';
 import { RowJournal } from './row-journal';
 import { type RowDependencies, RowRun } from './row-run';
+import { markIfEarlier } from './earlier-journals/earlier-knowledge';
 import { openEarlierRow } from './earlier-journals/earlier-row-run';
 import { readFailedRowTask } from './earlier-journals/failed-row-task';
 
@@ -72,10 +73,11 @@ export async function claimRows(
       (isRemoved(range, row) ? removed : kept).push(start.result);
       continue;
     }
-    const log = new RowJournal(row, hasBegun ? entries : [], append);
+    const { batch } = dependencies.request;
+    const log = new RowJournal(row, hasBegun ? markIfEarlier(entries, batch) : [], append);
     if (start.kind === 'continues') {
       // These changes become one entry, so a crash cannot leave a part of them.
-      for (const entry of before) log.record(entry);
+      for (const entry of markIfEarlier(before, batch)) log.record(entry);
       log.record({ facts: { counted: log.usage } });
     }
     const earlier = start.kind === 'runs' ? start.earlier : undefined;
