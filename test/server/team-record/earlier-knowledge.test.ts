@@ -33,7 +33,10 @@ async function addInvoice(time: number): Promise<void> {
 }
 
 async function waitUntilListed(id: string): Promise<void> {
-  await until(async () => (await Array.fromAsync(stage.client().list())).some((task) => task.id === id));
+  await until(async () => {
+    for await (const task of stage.client().list()) if (task.id === id) return true;
+    return false;
+  });
 }
 
 test('a name that old workers first write while a new one waits is an earlier name', async () => {
