@@ -80,7 +80,10 @@ describe('a task that needs no leader agent', () => {
 
     await runTask(cadre, 'goal');
     const second = await team.sleeps(cadre, first.term);
-    expect(await team.readStepTerm(cadre, `${cadre}-after`)).toBe(second.term);
+    // The checks that follow a wake outlast the short idle time here, so they can begin further terms.
+    const term = await team.readStepTerm(cadre, `${cadre}-after`);
+    expect(term).toBeGreaterThanOrEqual(second.term);
+    expect(term).toBeLessThanOrEqual((await team.sleeps(cadre)).term);
   });
 
   test('does not keep the election awake', async () => {
