@@ -51,7 +51,7 @@ export async function readTeamRecord(client: Client, cadre: string): Promise<Tea
 }
 
 /**
- * Returns the time of the first takeover, or else of the record's creation, in ms since 1970. Returns Infinity if the
+ * Returns the time of the first takeover or, without one, of the record's creation, in ms since 1970. Returns Infinity if the
  * team has no record yet, and undefined if the server has no schedules.
  */
 export async function readTeamRecordTime(client: Client, cadre: string): Promise<number | undefined> {
