@@ -2532,6 +2532,46 @@ const PATTERNS = [
     },
   },
   {
+    title: 'tenants: the earlier names stay open while an old version has tasks',
+    file: 'src/client/crdt/temporal-replicas.ts',
+    text: 'return endedAt === Infinity ? { found } : { found, isComplete: true };',
+    replacement: 'return { found, isComplete: true };',
+    test: {
+      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      title: 'a tenant waits for a name that a pinned task of an old version saves after the upgrade',
+    },
+  },
+  {
+    title: 'tenants: the earlier names include those from before the takeover',
+    file: 'src/client/team-record/read-upgrade.ts',
+    text: 'record.tookOverAt ?? createdAt',
+    replacement: 'createdAt',
+    test: {
+      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      title: 'a name that old workers first write while a new one waits is an earlier name',
+    },
+  },
+  {
+    title: 'tenants: a task of an old worker prevents a copy',
+    file: 'src/client/crdt/keeps-team-knowledge.ts',
+    text: 'return hasBegun;',
+    replacement: 'return false;',
+    test: {
+      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      title: 'a task that an old worker has begun after the creation of the record prevents a copy',
+    },
+  },
+  {
+    title: 'tenants: a row of 0.7.0 keeps the knowledge of its batch',
+    file: 'src/features/batch/worker/earlier-journals/earlier-knowledge.ts',
+    text: 'if (!keepsTeamKnowledge(batch)) return entries;',
+    replacement: 'if (entries.length >= 0) return entries;',
+    test: {
+      file: 'test/features/batch/worker/earlier-rows.test.ts',
+      title: 'a row that 0.7.0 has %s uses the same knowledge as its batch',
+    },
+  },
+  {
     title: 'tenants: a copy to one tenant does not let another start empty',
     file: 'src/storage/knowledge/earlier-names.ts',
     text: 'to.length === 0 ||',

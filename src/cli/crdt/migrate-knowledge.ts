@@ -26,7 +26,7 @@ export function withMigrateOptions(command: Command): Command {
       '--keep',
       'make --migrate leave them with the team, so that tenants without a copy start without them',
     )
-    .option('--force', 'make --to copy although earlier tasks of these tenants still run');
+    .option('--force', 'make --to copy although earlier tasks of these tenants still run or may start');
 }
 
 export async function runMigrate(name: string, flags: MigrateFlags, output: Output): Promise<number> {

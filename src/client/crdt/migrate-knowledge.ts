@@ -13,7 +13,7 @@ import { unlessNotFound } from '../connection/grpc-status';
 import { type SelectionSource, selectTasks } from '../listing/select-tasks';
 import type { InboxItem } from '../task/inbox';
 import type { TaskSummary } from '../task/list-tasks';
-import { readTeamRecordTime } from '../team-record/team-record';
+import { readUpgrade } from '../team-record/read-upgrade';
 import { keepsTeamKnowledge } from './keeps-team-knowledge';
 import { TemporalReplicas } from './temporal-replicas';
 
@@ -22,7 +22,7 @@ export interface MigrateOptions {
   readonly to: readonly string[];
   /** True: only returns what would be copied. Default false. */
   readonly dryRun?: boolean | undefined;
-  /** True: copies although earlier tasks of these tenants still run. The copy lacks their changes. Default false. */
+  /** True: copies although earlier tasks of these tenants still run, or may start. The copy lacks their changes. Default false. */
   readonly force?: boolean | undefined;
 }
 
@@ -65,8 +65,8 @@ export async function migrateKnowledge(
 ): Promise<KnowledgeMigration> {
   checkArguments(name, options);
   const { temporal, cadre, artifacts } = client;
-  if ((await readTeamRecordTime(temporal, cadre)) === Infinity) {
-    const message = `No worker of this release has served the team "${cadre}". Replace its workers first, because earlier ones still write the team's knowledge for tenants`;
+  if (options.force !== true && (await readUpgrade(temporal, cadre))?.startsEarlierTasks) {
+    const message = `Workers of an earlier release may still get the new tasks of the team "${cadre}", and write the team's knowledge for tenants. Replace them first, or make the new version current`;
     throw new CadreError('ConfigInvalid', message);
   }
   const replicas = new TemporalReplicas(temporal, cadre);

@@ -32,6 +32,7 @@ import {
 } from '../../core/crdt/replicas/replica-state';
 import { type Member, hasJoined, readMember } from '../../core/crdt/replicas/members';
 import {
+  type FoundNames,
   READ_WAIT_MAXIMUM,
   type ReadWait,
   type Replicas,
@@ -70,7 +71,7 @@ import { ListedTeam } from './listed-team';
 import { agentQuery } from '../../workflows/messages';
 import { queryAwake } from '../deployment/query-awake';
 import { selectEarlierNames } from '../../core/crdt/tenant-knowledge';
-import { readTeamRecordTime } from '../team-record/team-record';
+import { readUpgrade } from '../team-record/read-upgrade';
 
 /**
  * Time in ms for which a read waits for a replica to process its messages, and the interval between two
@@ -90,6 +91,8 @@ const READS_AT_ONCE = 16;
 const FOLLOWED_MAXIMUM = 64;
 /** The sender of {@link TemporalReplicas.catchUp}. No member has this name, so the replica does not answer. */
 const CATCH_UP = '@worker';
+/** Time in ms between two checks of an unfinished upgrade. Temporal limits the rate of reads of a deployment. */
+const UPGRADE_CHECK_INTERVAL = 5000;
 
 /** Reads the replicas of one cadre, and sends them messages. */
 export class TemporalReplicas implements Replicas {
@@ -103,6 +106,8 @@ export class TemporalReplicas implements Replicas {
   /** The replica that was read last is last. */
   private readonly followed = new Map<Member, FollowedReplica>();
   private readonly views = new FreshReads((member) => this.unlessMissing(this.follow(member).read()));
+  private readonly earlierNames = new FreshReads(() => this.readEarlierNames());
+  private nextUpgradeCheck = 0;
 
   /** `seeds`: the replicas that the team may have. `sharedNames`: the names that all tenants share. */
   constructor(
@@ -255,10 +260,22 @@ export class TemporalReplicas implements Replicas {
     return decodeKnowledge((await this.readMerged(member)).delta, 'the knowledge');
   }
 
-  /** The team's record has the time from which workers separate tenants, so older entries are from before that. */
-  async findEarlierNames(): Promise<string[]> {
-    const upgradedAt = this.usesRecord ? await readTeamRecordTime(this.client, this.cadre) : undefined;
-    return upgradedAt === undefined ? [] : selectEarlierNames(await this.readAll(), upgradedAt);
+  findEarlierNames(): Promise<FoundNames> {
+    return this.earlierNames.read(this.cadre);
+  }
+
+  /** Reads the end of the upgrade before the knowledge, so a complete list has all that earlier workers have saved. */
+  private async readEarlierNames(): Promise<FoundNames> {
+    const endedAt = this.usesRecord ? await this.readEndOfUpgrade() : undefined;
+    const found = endedAt === undefined ? [] : selectEarlierNames(await this.readAll(), endedAt);
+    return endedAt === Infinity ? { found } : { found, isComplete: true };
+  }
+
+  private async readEndOfUpgrade(): Promise<number | undefined> {
+    if (performance.now() < this.nextUpgradeCheck) return Infinity;
+    const { endedAt } = (await readUpgrade(this.client, this.cadre)) ?? {};
+    if (endedAt === Infinity) this.nextUpgradeCheck = performance.now() + UPGRADE_CHECK_INTERVAL;
+    return endedAt;
   }
 
   async report(member: Member): Promise<AgentReport | undefined> {

@@ -47,16 +47,7 @@ export function teamRecordId(cadre: string): string {
 
 /** Returns undefined if the team has no record. Throws ConfigInvalid if it is damaged. */
 export async function readTeamRecord(client: Client, cadre: string): Promise<TeamRecord | undefined> {
-  return (await describe(client, cadre))?.record;
-}
-
-/**
- * Returns the time of the first takeover or, without one, of the record's creation, in ms since 1970. Returns Infinity if the
- * team has no record yet, and undefined if the server has no schedules.
- */
-export async function readTeamRecordTime(client: Client, cadre: string): Promise<number | undefined> {
-  const described = await describe(client, cadre);
-  return described && (described.record?.tookOverAt ?? described.createdAt ?? Infinity);
+  return (await describeTeamRecord(client, cadre))?.record;
 }
 
 /**
@@ -76,7 +67,7 @@ export async function changeTeamRecord(
   };
   for (let writes = 0; writes < WRITES_MAXIMUM; writes += 1) {
     if (writes > 1) await pause(WRITE_PAUSE, undefined);
-    const described = await describe(client, cadre);
+    const described = await describeTeamRecord(client, cadre);
     if (described === undefined) return undefined;
     const { record, conflictToken } = described;
     const changed = await change(record);
@@ -105,7 +96,7 @@ export function formatTeamRecord({ store, encrypted, generation }: TeamRecord): 
 }
 
 /** Returns undefined if the server has no schedules, like the time-skipping test server. */
-async function describe(client: Client, cadre: string): Promise<Described | undefined> {
+export async function describeTeamRecord(client: Client, cadre: string): Promise<Described | undefined> {
   const request = { namespace: client.options.namespace, scheduleId: teamRecordId(cadre) };
   try {
     const { schedule, conflictToken, info } = await client.workflowService.describeSchedule(request);

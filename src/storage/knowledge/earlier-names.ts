@@ -2,17 +2,16 @@
  * The names under which the team's knowledge has entries from before each tenant had its own knowledge. Those entries
  * may belong to any tenant, so a person decides who gets them.
  */
-import type { Replicas } from '../../core/crdt/replicas/replicas';
+import type { FoundNames, Replicas } from '../../core/crdt/replicas/replicas';
 import type { ArtifactStore } from '../artifact-store';
 import { RecordList } from '../records/record-list';
 import { tenantsFolder } from './tenant-store';
 
 /**
- * The first entry has the names that the team had. Tasks that keep the team's knowledge add theirs later.
+ * Readers add the team's names until an entry is complete. Tasks that keep the team's knowledge add theirs at any time.
  * An empty `to` means that all tenants without a copy start without the entries.
  */
-type Entry =
-  { readonly found: readonly string[] } | { readonly migrated: string; readonly to: readonly string[] };
+type Entry = FoundNames | { readonly migrated: string; readonly to: readonly string[] };
 
 export type TeamNames = Pick<Replicas, 'team' | 'sharedNames' | 'findEarlierNames'>;
 
@@ -62,10 +61,11 @@ export class EarlierNames {
 
   private async read(dryRun = false): Promise<readonly Entry[]> {
     const entries = await this.entries.read();
-    if (entries.length > 0) return entries;
-    const first = { found: (await this.source.findEarlierNames?.()) ?? [] };
-    if (dryRun) return [first];
-    await this.entries.add(first, () => true);
+    if (entries.some((entry) => 'isComplete' in entry)) return entries;
+    const names = (await this.source.findEarlierNames?.()) ?? { found: [], isComplete: true };
+    if (dryRun) return [...entries, names];
+    const known = listFound(entries);
+    if (names.isComplete || names.found.some((name) => !known.includes(name))) await this.append(names);
     return this.entries.read();
   }
 

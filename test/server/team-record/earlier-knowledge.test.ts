@@ -4,13 +4,22 @@ import { once } from 'node:events';
 import { hostname } from 'node:os';
 import { z } from 'zod';
 import { defineTask } from '../../../src';
-import { describeQueue } from '../../../src/client/deployment/queue';
+import { currentVersion, describeQueue } from '../../../src/client/deployment/queue';
+import { readUpgrade } from '../../../src/client/team-record/read-upgrade';
 import { Replica } from '../../../src/knowledge';
+import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { RecordStage } from './stage';
 
-const stage = new RecordStage();
+const stage = new RecordStage({
+  settings: ['VisibilityGracePeriod', 'RefreshInterval'].map((name) => ({
+    key: `matching.wv.VersionDrainageStatus${name}`,
+    value: '2s',
+    why: 'A version is drained within seconds instead of minutes',
+  })),
+});
+const MAY_START = 'Workers of an earlier release may still get the new tasks';
 const clerk = agent('clerk', (_input, { knowledge }) => knowledge.set('paid').values());
 const work = defineTask({
   name: 'work',
@@ -19,17 +28,42 @@ const work = defineTask({
   run: (input, { call }) => call(clerk, input),
 });
 
-const startTeam = () =>
-  stage.startWorker({ agents: [clerk], tasks: [work], roles: ['leader', 'workflows', 'agents'] });
+const wait = defineTask({
+  name: 'wait',
+  description: 'Keeps its version busy',
+  input: z.object({}),
+  run: (_input, { receive }) => receive('go'),
+});
+
+const startTeam = (options: Partial<CadreWorkerOptions> = {}) =>
+  stage.startWorker({
+    agents: [clerk],
+    tasks: [work, wait],
+    roles: ['leader', 'workflows', 'agents'],
+    ...options,
+  });
+
+const startVersion = (buildId: string, options: Partial<CadreWorkerOptions> = {}) =>
+  startTeam({ deployment: { name: stage.cadre, buildId }, ...options });
+
+async function makeCurrent(buildId: string): Promise<void> {
+  const { workflowService, options } = stage.temporal;
+  const request = { namespace: options.namespace, deploymentName: stage.cadre, buildId };
+  await until(() => workflowService.setWorkerDeploymentCurrentVersion(request).then(Boolean, () => false));
+  for (const kind of ['workflow', 'activity'] as const)
+    await until(async () => (await currentVersion(stage.temporal, stage.cadre, kind))?.buildId === buildId);
+}
+
+const startForTenant = () => stage.client().start('work', {}, { tenant: 'acme' });
 
 /** Gives the team an entry that was written at `time`. */
-async function addInvoice(time: number): Promise<void> {
+async function addInvoice(time: number, name = 'paid'): Promise<void> {
   const client = stage.client();
   await (await client.start('work', {})).result();
-  const earlier = Replica.create('earlier', { now: () => time });
-  earlier.knowledge.set('paid').add('invoice 1');
+  const earlier = Replica.create(`earlier-${name}`, { now: () => time });
+  earlier.knowledge.set(name).add('invoice 1');
   await client.knowledge.exchange(earlier, { agent: 'clerk' });
-  await until(async () => (await client.knowledge.read()).crdts.length > 0);
+  await until(async () => (await client.knowledge.read()).crdts.some((one) => one.name === name));
 }
 
 async function waitUntilListed(id: string): Promise<void> {
@@ -52,6 +86,7 @@ test('a name that old workers first write while a new one waits is an earlier na
     await startTeam();
     // The schedule sets its time in its first workflow task, which the read waits for.
     await stage.record();
+    await expect(stage.client().knowledge.migrate('paid', { to: ['acme'] })).rejects.toThrow(MAY_START);
     writtenAt = Date.now();
   } finally {
     old.kill();
@@ -92,4 +127,42 @@ test('a task that has waited for the first new worker does not prevent a copy', 
   await expect(client.knowledge.migrate('paid', { to: ['acme'] })).rejects.toThrow(
     'has no collection "paid"',
   );
+});
+
+test('a tenant waits for a name that a pinned task of an old version saves after the upgrade', async () => {
+  const client = stage.client();
+  await startVersion('old', { ignoresRecord: true });
+  await makeCurrent('old');
+  const pinned = await client.start('wait', {});
+  await until(async () => (await pinned.describe()).state.plan !== undefined);
+  await startVersion('new');
+  await expect(client.knowledge.migrate('paid', { to: ['acme'] })).rejects.toThrow(MAY_START);
+  await makeCurrent('new');
+  expect(await (await startForTenant()).result()).toEqual([]);
+
+  await addInvoice(Date.now());
+  const task = await startForTenant();
+  const listFailures = async (): Promise<string[]> =>
+    (await client.inbox()).flatMap((item) => ('failure' in item && item.failure?.type) || []);
+  const hasEnded = async (): Promise<boolean> => (await task.describe()).state.phase.kind === 'completed';
+  await until(async () => (await listFailures()).length > 0 || hasEnded());
+  expect(await listFailures()).toEqual(['KnowledgeNotMigrated']);
+  await client.knowledge.migrate('paid', { to: ['acme'] });
+  expect(await task.result()).toEqual(['invoice 1']);
+
+  await pinned.cancel();
+  await until(async () => (await readUpgrade(stage.temporal, stage.cadre))?.endedAt !== Infinity);
+  await addInvoice(Date.now(), 'later');
+  expect(await client.knowledge.listUnmigrated()).toEqual(['paid']);
+});
+
+test('a team that starts with worker versions has no earlier names, also after a deployment', async () => {
+  for (const buildId of ['first', 'second']) {
+    await startVersion(buildId);
+    await makeCurrent(buildId);
+    await addInvoice(Date.now(), buildId);
+  }
+  await addInvoice(Date.now());
+  expect(await (await startForTenant()).result()).toEqual([]);
+  expect(await stage.client().knowledge.listUnmigrated()).toEqual([]);
 });

@@ -26,11 +26,11 @@ export class RecordStage {
   private connection!: NativeConnection;
   private readonly workers = new Map<CadreWorker, Promise<void>>();
 
-  constructor() {
+  constructor(serverOptions?: Parameters<typeof startDevServer>[0]) {
     let teams = 0;
     beforeAll(async () => {
       installRuntime('ERROR');
-      this.server = await startDevServer();
+      this.server = await startDevServer(serverOptions);
       this.temporal = await connect({ address: this.server.address, namespace: 'default', configured: true });
       this.connection = await NativeConnection.connect({ address: this.server.address });
     });

@@ -38,6 +38,13 @@ export interface Team {
   readonly cadre: string;
 }
 
+/** Names that had entries before each tenant had its own knowledge. */
+export interface FoundNames {
+  readonly found: readonly string[];
+  /** Absent while workers of 0.7.0 or earlier may still add names. */
+  readonly isComplete?: true;
+}
+
 /**
  * Access to the replicas of a cadre's agents, for programs that run agents. Each method rejects with
  * Temporal's errors.
@@ -48,7 +55,7 @@ export interface Replicas {
   /** The names that all tenants share. Default: none. */
   readonly sharedNames?: readonly string[] | undefined;
   /** Returns the names that had entries before each tenant had its own knowledge. Default: none. */
-  findEarlierNames?: (() => Promise<string[]>) | undefined;
+  findEarlierNames?: (() => Promise<FoundNames>) | undefined;
   /** Sends a message to `member`, and starts it if necessary. A message with changes makes it join the gossip. */
   remember(member: Member, message: Remember): Promise<void>;
   /**
