@@ -2572,6 +2572,16 @@ const PATTERNS = [
     },
   },
   {
+    title: 'tenants: the task of a row of 0.7.0 keeps the knowledge of its batch',
+    file: 'src/core/crdt/tenant-knowledge.ts',
+    text: 'row.hasTenantKnowledge === undefined;',
+    replacement: 'row.row < 0;',
+    test: {
+      file: 'test/server/crdt/tenants.test.ts',
+      title: "the task of a row uses the team's knowledge only if a worker of 0.7.0 has started it",
+    },
+  },
+  {
     title: 'tenants: a copy to one tenant does not let another start empty',
     file: 'src/storage/knowledge/earlier-names.ts',
     text: 'to.length === 0 ||',

@@ -1,4 +1,5 @@
 import type { Client } from '@temporalio/client';
+import { isEarlierRow } from '../../core/crdt/tenant-knowledge';
 import { findResume } from '../../core/task/resume';
 import { valueAt } from '../../core/values/json';
 import { type RunEvent, readFacts, readRun } from '../event-log/history-reader';
@@ -20,7 +21,8 @@ export async function keepsTeamKnowledge(
     if (fact.kind !== 'workflowStarted') continue;
     const knowledge = kind === 'batch' ? valueAt(fact.input, ['knowledge']) : undefined;
     if (knowledge !== undefined) return knowledge === 'team';
-    if ((fact.settings?.resume ?? findResume(fact.input))?.snapshot.keepsTeamKnowledge) return true;
+    const { snapshot } = fact.settings?.resume ?? findResume(fact.input) ?? {};
+    if (snapshot !== undefined && (snapshot.keepsTeamKnowledge || isEarlierRow(snapshot))) return true;
     hasBegun = fact.continuedFrom !== undefined;
     break;
   }

@@ -32,6 +32,14 @@ export function findKnowledgeTenant(
   return boundary === TEAM_BOUNDARY || state.keepsTeamKnowledge ? undefined : boundary;
 }
 
+/**
+ * Returns true for the task of a row whose batch has a tenant, and keeps the team's knowledge. A worker of 0.7.0 starts
+ * that task on the current version, so the task's own history does not show that.
+ */
+export function isEarlierRow({ tenant, row }: Pick<TaskState, 'tenant' | 'row'>): boolean {
+  return tenant !== undefined && row !== undefined && row.hasTenantKnowledge === undefined;
+}
+
 /** Returns the target of the task's save that is not an agent or a user, if it has one. */
 export function listTenantTargets(state: TaskState): string[] {
   const tenant = findKnowledgeTenant(state);

@@ -265,6 +265,8 @@ export interface RowAddress {
   readonly batch: string;
   readonly range: number;
   readonly row: number;
+  /** @internal Present if the row uses its tenant's knowledge. Workers of 0.7.0 or earlier never set it. */
+  readonly hasTenantKnowledge?: true;
 }
 
 /** The current agent of a reassigned step, and its previous agents. */

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { type AgentContext, ApplicationFailure, defineAgent, defineTask } from '../../../src';
 import { checkUnmigratedNames } from '../../../src/cli/commands/doctor/knowledge';
+import { TemporalRowTasks } from '../../../src/features/batch/client/temporal-row-tasks';
 import { Replica } from '../../../src/knowledge';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
@@ -166,6 +167,32 @@ describe('entries from before the upgrade', () => {
     await expect(cadre.client.knowledge.migrate('lfet', { to: [] })).rejects.toThrow('no collection "lfet"');
     await cli.json(['knowledge', '--migrate', 'left', '--keep', '--yes']);
     expect(await task.result()).toEqual([]);
+  });
+
+  test("the task of a row uses the team's knowledge only if a worker of 0.7.0 has started it", async () => {
+    // A vote makes the row continue as a task.
+    const readInRowTask = async (): Promise<unknown> => {
+      let seen: unknown;
+      const vote: Act = async ({ knowledge }) => {
+        seen = await knowledge.set('recent').values();
+        return 'yes';
+      };
+      const rows = [{ ballot: acts.push(vote) - 1 }];
+      for await (const _ of await cadre.client.batch({ task: 'voting', rows, tenant: 'rows' }));
+      return seen;
+    };
+    expect(await readInRowTask()).toEqual([]);
+
+    jest.spyOn(TemporalRowTasks.prototype, 'start').mockImplementationOnce(function (
+      this: TemporalRowTasks,
+      id,
+      state,
+      ...rest
+    ) {
+      const { batch = '', range = 0, row = 0 } = state.row ?? {};
+      return this.start(id, { ...state, row: { batch, range, row } }, ...rest);
+    });
+    expect(await readInRowTask()).toEqual(['after the upgrade']);
   });
 });
 

@@ -307,9 +307,10 @@ export class RowRun {
     log.record({ facts: { startBy } });
     await log.durable();
     const { budget } = request.batch;
+    const hasTenantKnowledge = request.batch.knowledge === 'tenant' || undefined;
     const state: TaskState = {
       ...stateForTask(log),
-      row: { batch: batchId, range: request.range, row: log.row },
+      row: { batch: batchId, range: request.range, row: log.row, ...omitUndefined({ hasTenantKnowledge }) },
       ...(budget === undefined ? {} : { budget: { ...budget, revision: 0 } }),
     };
     await rowTasks.start(id, state, handOver, startBy);
