@@ -255,7 +255,9 @@ export class TemporalReplicas implements Replicas {
 
   /** Returns the knowledge of all replicas. Starts and changes none. */
   async readAll(): Promise<Knowledge> {
-    const [member] = await this.members();
+    const [first] = await this.members();
+    // The server's list may still lack the team's first replica.
+    const member = first ?? (await this.membership.findRunning(this.seeds))[0]?.member;
     if (member === undefined) return noKnowledge('all');
     return decodeKnowledge((await this.readMerged(member)).delta, 'the knowledge');
   }
