@@ -2582,6 +2582,17 @@ const PATTERNS = [
     },
   },
   {
+    title: 'tenants: an old worker without a version prolongs the upgrade to the first version',
+    file: 'src/client/team-record/read-upgrade.ts',
+    text: '(await hasUnversionedWorkers(client, cadre)) ? Infinity : Date.now()',
+    replacement: 'Date.now()',
+    test: {
+      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      title:
+        'a name that an old worker without a version writes next to the first version is an earlier name',
+    },
+  },
+  {
     title: 'tenants: a copy to one tenant does not let another start empty',
     file: 'src/storage/knowledge/earlier-names.ts',
     text: 'to.length === 0 ||',

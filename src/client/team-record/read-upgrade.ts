@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import { taskQueue } from '../../core/naming/names';
 import { tsToMs } from '../../core/time/sdk-time';
-import { currentVersion } from '../deployment/queue';
+import { currentVersion, describeQueue, isGone, parseIdentity } from '../deployment/queue';
 import { type VersionSummary, versionSummaries } from '../deployment/versions';
 import { describeTeamRecord } from './team-record';
 
@@ -29,7 +29,20 @@ export async function readUpgrade(client: Client, cadre: string): Promise<Upgrad
   const { deploymentName } = (await currentVersion(client, taskQueue(cadre))) ?? {};
   // Workers without a version get the tasks, and none of this release has taken over.
   if (!deploymentName) return NOT_BEGUN;
-  return describeVersions(await versionSummaries(client, deploymentName), createdAt);
+  const upgrade = describeVersions(await versionSummaries(client, deploymentName), createdAt);
+  if (!record.hadUnversionedWorkers || upgrade.endedAt === Infinity) return upgrade;
+  // Temporal does not record when they have stopped, and a batch saves its rows until then.
+  return { ...upgrade, endedAt: (await hasUnversionedWorkers(client, cadre)) ? Infinity : Date.now() };
+}
+
+/** Returns true if a worker of 0.7.0 or earlier runs without a version. */
+export async function hasUnversionedWorkers(client: Client, cadre: string): Promise<boolean> {
+  const { pollers } = await describeQueue(client, taskQueue(cadre), 'activity');
+  return pollers.some(({ identity, version }) => {
+    const parsed = parseIdentity(identity);
+    const isEarlier = parsed !== undefined && parsed.generation === undefined;
+    return isEarlier && version === undefined && !isGone(identity);
+  });
 }
 
 /** A worker of this release creates the record before it polls, so a version that got tasks before that is earlier. */

@@ -27,6 +27,11 @@ export interface TeamRecord {
    * @internal
    */
   readonly tookOverAt?: number;
+  /**
+   * Present if a worker with a version has created the record while workers of 0.7.0 without a version ran.
+   * @internal
+   */
+  readonly hadUnversionedWorkers?: true;
 }
 
 interface Described {

@@ -1,6 +1,7 @@
 /** Decides whether a worker may poll: it must agree with the record of its team, and no other release may poll. */
 import type { Client } from '@temporalio/client';
 import { keyringOf } from '../../client/extensions/extend-client';
+import { hasUnversionedWorkers } from '../../client/team-record/read-upgrade';
 import { compareGeneration, compareKey, compareStore } from '../../client/team-record/refusals';
 import { type TeamRecord, changeTeamRecord } from '../../client/team-record/team-record';
 import { isCadreError } from '../../core/errors/failures';
@@ -46,8 +47,11 @@ export async function requestAdmission(applicant: Applicant): Promise<readonly s
     awaited = takesOver ? await findOtherReleases(client, cadre, agents) : [];
     const setsGeneration = takesOver && awaited.length === 0;
     const isFirstTakeover = setsGeneration && current !== undefined && current.generation === undefined;
+    const isFirstVersion = deployment !== undefined && current?.store === undefined;
+    const hadUnversionedWorkers = isFirstVersion && (await hasUnversionedWorkers(client, cadre));
     return {
       ...(isFirstTakeover && { tookOverAt: Date.now() }),
+      ...(hadUnversionedWorkers && { hadUnversionedWorkers }),
       ...current,
       store: current?.store ?? (await ensureStoreId(artifacts)),
       encrypted: hasKey,

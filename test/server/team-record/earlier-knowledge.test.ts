@@ -73,27 +73,48 @@ async function waitUntilListed(id: string): Promise<void> {
   });
 }
 
-test('a name that old workers first write while a new one waits is an earlier name', async () => {
+/** Runs `action` while a worker of 0.7.0 without a version counts as running. Returns a time before its end. */
+async function withOldWorker(action: () => Promise<void>): Promise<number> {
   const old = spawn('cat');
   const identity = `${old.pid}@${hostname()}/0.7.0+abc/team`;
-  let writtenAt: number;
   try {
     await stage.startWorker({ identity, ignoresRecord: true });
     await until(
       async () => (await describeQueue(stage.temporal, stage.cadre, 'activity')).pollers.length > 0,
     );
     await stage.stopWorkers();
+    await action();
+    return Date.now();
+  } finally {
+    old.kill();
+    await once(old, 'exit');
+  }
+}
+
+test('a name that old workers first write while a new one waits is an earlier name', async () => {
+  const writtenAt = await withOldWorker(async () => {
     await startTeam();
     // The schedule sets its time in its first workflow task, which the read waits for.
     await stage.record();
     await expect(stage.client().knowledge.migrate('paid', { to: ['acme'] })).rejects.toThrow(MAY_START);
-    writtenAt = Date.now();
-  } finally {
-    old.kill();
-  }
-  await once(old, 'exit');
+  });
   await addInvoice(writtenAt);
   expect(await stage.client().knowledge.listUnmigrated()).toEqual(['paid']);
+});
+
+test('a name that an old worker without a version writes next to the first version is an earlier name', async () => {
+  const client = stage.client();
+  const writtenAt = await withOldWorker(async () => {
+    await startVersion('new');
+    await makeCurrent('new');
+    expect(await (await startForTenant()).result()).toEqual([]);
+  });
+  await addInvoice(writtenAt);
+  expect(await client.knowledge.listUnmigrated()).toEqual(['paid']);
+
+  await client.knowledge.migrate('paid', { to: ['acme'] });
+  await addInvoice(Date.now(), 'later');
+  expect(await client.knowledge.listUnmigrated()).toEqual(['paid']);
 });
 
 test('a task that an old worker has begun after the creation of the record prevents a copy', async () => {
