@@ -1,4 +1,5 @@
 // Installs the package with each package manager and with the lowest and the newest Temporal SDK. Needs the npm registry.
+import { randomUUID } from 'node:crypto';
 import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { ROOT } from '../support/cli';
@@ -21,13 +22,13 @@ const GUIDE = readFileSync(join(ROOT, 'docs', 'getting-started.md'), 'utf8');
 const [PNPM_SETTINGS = ''] = /^ *allowBuilds:[^`]+/m.exec(GUIDE) ?? [];
 const [GIT_OPTION = ''] = /--allow-git\S+/.exec(GUIDE) ?? [];
 
-const CONFIG = `import { defineAgent, defineTeam } from 'cadre';
+const writeConfig = (cadre: string): string => `import { defineAgent, defineTeam } from 'cadre';
 import { z } from 'zod';
 
 const double = defineAgent({
   name: 'double', description: 'Doubles', input: z.number(), output: z.number(), act: (n) => Promise.resolve(2 * n),
 });
-export default defineTeam({ cadre: 'doubles', agents: [double] });
+export default defineTeam({ cadre: '${cadre}', agents: [double] });
 `;
 const PLAN = JSON.stringify({ steps: [{ id: 'a', agent: 'double', instruction: 'double it', input: 21 }] });
 
@@ -99,7 +100,8 @@ async function install(project: InstalledProject, manager: string, sdk?: string)
 }
 
 async function runOwnAgent(project: InstalledProject): Promise<void> {
-  project.folder.write('cadre.config.ts', CONFIG);
+  // The projects share a server, and a team can have only one store.
+  project.folder.write('cadre.config.ts', writeConfig(`doubles-${randomUUID()}`));
   project.folder.write('plan.json', PLAN);
   const output = await project.cadre('run', 'double it', '--plan', 'plan.json', '--json');
   expect(JSON.parse(output)).toMatchObject({ status: 'completed', outputs: { a: 42 } });
