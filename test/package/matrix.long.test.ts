@@ -19,7 +19,7 @@ const MANAGERS: Readonly<Record<string, readonly string[]>> = {
 };
 
 const GUIDE = readFileSync(join(ROOT, 'docs', 'getting-started.md'), 'utf8');
-const [PNPM_SETTINGS = ''] = /^ *allowBuilds:[^`]+/m.exec(GUIDE) ?? [];
+const [PNPM_SETTINGS = ''] = /^allowBuilds:[^`]+/m.exec(GUIDE) ?? [];
 const [GIT_OPTION = ''] = /--allow-git\S+/.exec(GUIDE) ?? [];
 
 const writeConfig = (cadre: string): string => `import { defineAgent, defineTeam } from 'cadre';
