@@ -93,15 +93,15 @@ const PATCHES = {
   'election-sleeps': '0.7.0',
 
   /** A task or batch with a tenant uses the team's knowledge. Only runs with a tenant record this patch. */
-  'tenant-knowledge': 'unreleased',
+  'tenant-knowledge': '0.8.0',
   /** A fallback can count twice in a vote that only names its quorum. Only runs with such a fallback record this patch. */
-  'requires-named-quorum': 'unreleased',
+  'requires-named-quorum': '0.8.0',
   /** A late undo holds only calls of the same name, and asks no person. Only runs with failed work record this patch. */
-  'late-undos-hold-writes': 'unreleased',
+  'late-undos-hold-writes': '0.8.0',
   /** A failed compensation only waits for a person. Only runs with such a compensation record this patch. */
-  'retries-undos-on-timer': 'unreleased',
+  'retries-undos-on-timer': '0.8.0',
   /** A saga ignores an unknown option. Only runs with such an option record this patch. */
-  'refuses-unknown-options': 'unreleased',
+  'refuses-unknown-options': '0.8.0',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

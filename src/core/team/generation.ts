@@ -1,2 +1,2 @@
 /** Number of this release of Cadre, by which workers and clients compare releases. `npm run release` raises it. */
-export const GENERATION = 1;
+export const GENERATION = 2;
