@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Agent, ApplicationFailure, defineAgent } from 'cadre';
-import Database from 'libsql';
+import { DatabaseSync as Database } from 'node:sqlite';
 import { z } from 'zod';
 import { edition, embedded } from './desk';
 
