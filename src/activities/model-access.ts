@@ -1,7 +1,7 @@
 /** Types of the context's functions for agents of other frameworks. `src/models/frameworks` implements them. */
 import type { EmbeddingModelV3, LanguageModelV3 } from '@ai-sdk/provider';
 
-/** The fields that models of AI SDK 7 have in common. That package is not a dependency. */
+/** The fields that models of AI SDK 7 have in common, in any of its releases. */
 interface ModelV4 {
   readonly specificationVersion: 'v4';
   readonly provider: string;

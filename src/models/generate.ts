@@ -1,7 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { AgentContext } from '../activities/agent-context';
 import { refuseUnknownOptions } from '../core/errors/ignored-options';
-import { aiSdk } from './ai-sdk';
 import { converse } from './conversation';
 import { type AcceptedModel, languageModel, modelName, refuseOutdatedModel } from './providers/model-object';
 import { isReasoningModel } from './cost/output-tokens';
@@ -14,6 +13,7 @@ import { NO_MODELS } from '../activities/attempt/attempt-models';
 import { readAttemptState } from '../activities/attempt/attempt-state';
 import { refuseCall } from '../activities/delegation/agent-calls';
 import { scopeFields } from '../core/task/task-scope';
+import { createOwnLoop } from './loop/own-loop';
 import { PartList } from './loop/part-list';
 import { SteeringPart } from './steering/steering-part';
 import { StepTranscript } from './loop/transcript';
@@ -89,7 +89,6 @@ export async function generate<Value>(
     stream,
   } = generation;
   checkProviderOptions('`generate`', providerOptions);
-  const { ToolLoopAgent } = aiSdk();
   markUnlessWorded(prompt);
   const asked = structured(context, '`generate`', output, check);
   const attempt = readAttemptState(context);
@@ -101,7 +100,7 @@ export async function generate<Value>(
     parts: new PartList([new SteeringPart(context)]),
     rights: () => ({}),
     hasOwnLoop: true,
-    loop: (settings) => new ToolLoopAgent(settings),
+    loop: createOwnLoop,
     settings: {
       model: languageModel(model),
       instructions: system,

@@ -131,7 +131,7 @@ export interface ModelAgentDefinition<
   /** System prompt: the agent's task and how to do it. The result of a function is recorded like `prompt`. */
   readonly instructions: string | PromptFunction<NoInfer<Input>, string, Added>;
   /**
-   * Tools that the model can call, by name. `toolSearch()` and `deferLoading` need a `ToolLoopAgent` of AI SDK 7: here,
+   * Tools that the model can call, by name. `toolSearch()` and `deferLoading` need a `ToolLoopAgent`: here,
    * the first is refused, and the second causes a warning. Default: none.
    */
   readonly tools?: ModelTools<Tools, Added>;
@@ -175,9 +175,8 @@ export interface ModelAgentDefinition<
  * - An approval for a tool that the provider runs. Use the provider's own option.
  * - One function as `toolApproval` next to such a tool. Use an object with one entry per tool, and leave that tool out.
  * - `toolApproval` that denies a delegate, or asks about one without `approval`. Set `approval` on the delegate.
- * - `toolApproval` in version 6. Use `needsApproval`.
  *
- * The last two fail at the call, before it runs.
+ * The last one fails at the call, before it runs.
  */
 export interface WrappedAgentDefinition<
   Input,
@@ -188,7 +187,7 @@ export interface WrappedAgentDefinition<
   Added = unknown,
 > extends Common<Input, Output, Handoff, Prompted, Chosen, Added> {
   /**
-   * `ToolLoopAgent` of AI SDK 6 or 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
+   * `ToolLoopAgent` of AI SDK 7. It keeps its model, instructions, tools, output and hooks. Its calls are recorded,
    * and its `maxRetries` becomes 0. The answer must be text, or match the agent's output. If its model is a
    * string, the format is `provider/model`. Its tools get the {@link ToolContext} from
    * `toolContext(options)`. With `allowSystemInMessages`, `prompt` may return system messages.

@@ -1,5 +1,5 @@
-import type * as V6 from 'ai';
-import type * as V7 from 'ai-7' with { 'resolution-mode': 'import' };
+import type * as V6 from 'ai-6';
+import type * as V7 from 'ai';
 import { z } from 'zod';
 import { type AgentContext, generate, modelAgent } from '../../src';
 import { runPrepare } from '../../src/models/prepare';

@@ -34,6 +34,15 @@ export class CallKeys {
     return key;
   }
 
+  /** Takes the first free key that `hasBegun` accepts among the other forms of the call with `key`. */
+  takeOther(key: string, forms: readonly Identity[], hasBegun: (key: string) => boolean): string | undefined {
+    const other = forms
+      .map((form) => keyOf(callIndex(key), form))
+      .find((one) => hasBegun(one) && !this.has(one));
+    if (other !== undefined) this.given.add(other);
+    return other;
+  }
+
   has(key: string): boolean {
     return this.given.has(key);
   }

@@ -9,6 +9,8 @@ export interface PlacedCall<Result> extends Call<Result> {
   /** If true, `run` gets its reservation only if a budget applies. */
   readonly hasOwnLimit?: true;
   readonly placed?: Placed | undefined;
+  /** Returns the forms that `request` may have had in an earlier attempt. A call that has begun as one of them keeps its key. */
+  readonly listEarlierRequests?: () => readonly unknown[];
   /**
    * Resolves when a write waits for nothing else. Only then is Temporal asked whether it may begin.
    * If it rejects, a write or a call with `runsAsStep` is marked as never begun.

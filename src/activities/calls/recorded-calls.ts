@@ -128,9 +128,13 @@ export class AttemptCalls implements RecordedCalls {
   /** `payer`: the agent whose accounts pay, if it is not the attempt's own. */
   async run<Result>(call: PlacedCall<Result>, payer?: string): Promise<Result> {
     // The key is made before the first `await`, so that concurrent calls keep their order.
-    const key = call.placed?.key ?? this.keys.next(call);
+    let key = call.placed?.key ?? this.keys.next(call);
     const changes = this.options.recorder?.open('call', key);
-    const lookUp = (): ReturnType<AttemptCalls['lookUp']> => this.lookUp(key, call.hasNoUsage);
+    const lookUp = async (): ReturnType<AttemptCalls['lookUp']> => {
+      await this.openAndCheck();
+      key = this.findEarlierKey(key, call) ?? key;
+      return this.lookUp(key, call.hasNoUsage);
+    };
     for (;;) {
       this.options.signal.throwIfAborted();
       const { tries, known } = await (changes?.lookUp(lookUp) ?? lookUp());
@@ -152,12 +156,22 @@ export class AttemptCalls implements RecordedCalls {
     }
   }
 
+  /** Returns the key under which the call has begun with another form of its request, unless it has begun under `key`. */
+  private findEarlierKey<Result>(key: string, call: PlacedCall<Result>): string | undefined {
+    const { journal, keys } = this;
+    if (call.listEarlierRequests === undefined || call.placed || journal.countTries(key) > 0)
+      return undefined;
+    // Each form costs a hash of the whole prompt.
+    if (journal.begun.every((entry) => entry.kind !== 'model' || keys.has(entry.call))) return undefined;
+    const forms = call.listEarlierRequests().map((request) => ({ ...call, request }));
+    return keys.takeOther(key, forms, (other) => journal.countTries(other) > 0);
+  }
+
   /** Returns how often the call has begun, and its record if it has one. */
   private async lookUp(
     key: string,
     hasNoUsage = false,
   ): Promise<{ tries: number; known: JournalRecord | undefined }> {
-    await this.openAndCheck();
     if (!hasNoUsage) this.options.onOpen?.();
     const tries = this.journal.countTries(key);
     return { tries, known: tries === 0 ? undefined : await this.recall(key) };

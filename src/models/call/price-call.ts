@@ -27,6 +27,7 @@ import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
 import { deliverFiles } from '../pictures/deliver-files';
 import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../cost/prices';
 import { cachesForAnHour } from '../providers/prompt-caching';
+import { listVersion6Requests } from '../providers/recorded-form';
 import { omitConvertedOutput } from '../schemas/converted-output';
 import type { OnPiece } from '../streams/streamed';
 import { countOutputBytes, estimateAborted } from './aborted-call';
@@ -81,13 +82,15 @@ export function priceCall(
     const sent = { model: name, price, inputBytes: most.inputBytes, fileTokens: most.fileTokens };
     return estimateAborted({ ...sent, outputBytes, elapsedMs }, reserved);
   };
+  const identify = (request: LanguageModelV3CallOptions): object => ({
+    ...describeRequest(omitConvertedOutput(request)),
+    maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit),
+  });
   const call: PricedCall['call'] = {
     kind: 'model',
     name,
-    request: {
-      ...describeRequest(omitConvertedOutput(params)),
-      maxOutputTokens: options.maxOutputTokens ?? limitInKey(name, limit),
-    },
+    request: identify(params),
+    listEarlierRequests: () => listVersion6Requests(params).map(identify),
     reserves: { ...reserveForAll(most, models), ...markUnpriced(models, own) },
     ...(hasMiddleware && { hasOwnLimit: true }),
     reservesLess: (asked, short) => smallerReservation(asked, short, most, models),

@@ -4,6 +4,7 @@ import type {
   LanguageModelV3StreamResult,
 } from '@ai-sdk/provider';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { pickCitations } from '../providers/provider-parts';
 
 /** Returns a complete answer as the result of `doStream`. */
 export function toStreamResult(answer: LanguageModelV3GenerateResult): LanguageModelV3StreamResult {
@@ -47,6 +48,6 @@ export function toStreamParts(
   return [
     { type: `${type}-start`, ...common },
     { type: `${type}-delta`, id: common.id, delta: text },
-    { type: `${type}-end`, ...common },
+    { type: `${type}-end`, ...common, ...pickCitations(part) },
   ];
 }

@@ -4,6 +4,7 @@ import type {
   LanguageModelV3GenerateResult,
 } from '@ai-sdk/provider';
 import type { RecordedCalls } from '../../activities/calls/call';
+import type { PlacedCall } from '../../activities/calls/placed-call';
 import type { ModelScope } from '../../activities/attempt/attempt-models';
 import type { LanguageModelOption } from '../../activities/model-access';
 import { CadreError } from '../../core/errors/failures';
@@ -18,6 +19,7 @@ import { checkModelName, openModel, requireModel } from '../providers/providers'
 import { priceOf } from '../cost/prices';
 import type { OpenModel } from '../call/send-call';
 import { filterWarnings } from '../call/warnings';
+import { isProviderPart, readsProviderParts } from '../providers/provider-parts';
 import { withSdkFiles } from '../providers/sdk-files';
 import { isInsideToolStep } from '../tools/tool-context';
 import { isInsideTool } from '../tools/tool-questions';
@@ -51,7 +53,14 @@ export function frameworkModel(
     const signal = requestSignal(scope, options.abortSignal);
     const guarded = guardedCalls(scope, signal);
     const stable: RecordedCalls = {
-      run: (call) => guarded.run({ ...call, request: stableRequest(call.request) }),
+      run: <Result>(call: PlacedCall<Result>) => {
+        const identified: PlacedCall<Result> = {
+          ...call,
+          request: stableRequest(call.request),
+          listEarlierRequests: () => call.listEarlierRequests?.().map(stableRequest) ?? [],
+        };
+        return guarded.run(identified);
+      },
     };
     const open = {
       name,
@@ -62,7 +71,8 @@ export function frameworkModel(
       stream,
     };
     const own = { ...context, calls: stable, signal, ...(isPrivate() && { stream: () => undefined }) };
-    return callForFramework(open, { ...options, abortSignal: signal }, own);
+    const whole = await callForFramework(open, { ...options, abortSignal: signal }, own);
+    return { ...whole, content: whole.content.filter((part) => isReadable(part, options)) };
   };
   const answer: typeof request = (options, stream) =>
     calls.run(
@@ -74,7 +84,8 @@ export function frameworkModel(
     const mayChange = options.responseFormat?.type === 'json' && Boolean(options.tools?.length);
     return openLiveStream((onPiece) =>
       answer(options, (part) => {
-        if (!mayChange) onPiece(part.type === 'stream-start' ? filterWarnings(part, options) : part);
+        if (!mayChange && isReadable(part, options))
+          onPiece(part.type === 'stream-start' ? filterWarnings(part, options) : part);
       }),
     );
   };
@@ -88,6 +99,10 @@ export function frameworkModel(
     doStream: async (options) =>
       isPrivate() ? { stream: await streamToTool(options) } : toStreamResult(await answer(options, true)),
   });
+}
+
+function isReadable(part: { readonly type: string }, request: LanguageModelV3CallOptions): boolean {
+  return !isProviderPart(part) || readsProviderParts(request);
 }
 
 function isToolRunning(): boolean {

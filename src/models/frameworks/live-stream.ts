@@ -4,6 +4,7 @@
  */
 import type { LanguageModelV3GenerateResult, LanguageModelV3StreamPart } from '@ai-sdk/provider';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { isProviderPart, pickCitations } from '../providers/provider-parts';
 import type { OnPiece } from '../streams/streamed';
 import { answerStream, toMetadataPart, toStreamParts } from './answer-stream';
 
@@ -85,6 +86,7 @@ class LiveAnswer {
           type: `${sent.type}-end`,
           id: sent.id,
           ...omitUndefined({ providerMetadata: part.providerMetadata }),
+          ...pickCitations(part),
         });
       } else for (const piece of toStreamParts(part, index)) this.write(piece);
     }
@@ -107,5 +109,5 @@ class LiveAnswer {
 function isWhole(part: Part): boolean {
   return part.type === 'tool-result'
     ? !part.preliminary
-    : ['tool-call', 'file', 'source'].includes(part.type);
+    : ['tool-call', 'file', 'source'].includes(part.type) || isProviderPart(part);
 }

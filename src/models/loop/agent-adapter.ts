@@ -7,15 +7,14 @@ import type { SdkApprovals } from '../tools/sdk-approvals';
 import type { AiTool } from '../tools/tool-types';
 import type { AnswerEvents } from './answer-events';
 import type { Answer, Loop, LoopSettings } from './conversation-options';
-import type { Instructions } from './instructions';
 import type { OpenStep } from './open-step';
 
 type SdkHook = NonNullable<LoopSettings['prepareStep']>;
 /** The argument of `prepareCall`. */
 export type CallOptions = Parameters<NonNullable<LoopSettings['prepareCall']>>[0];
-/** The argument and the result of `prepareStep` in AI SDK 6 and 7. */
-export type StepOptions = Parameters<SdkHook>[0] & { readonly instructions?: Instructions };
-export type Prepared = NonNullable<Awaited<ReturnType<SdkHook>>> & { readonly instructions?: Instructions };
+/** The argument and the result of `prepareStep`. */
+export type StepOptions = Parameters<SdkHook>[0];
+export type Prepared = NonNullable<Awaited<ReturnType<SdkHook>>>;
 
 /** Lasts for one conversation. */
 export interface AgentAdapter {
@@ -51,18 +50,14 @@ export interface RunAdapter {
   prepareStep(step: StepOptions, offer: Offer): Promise<Prepared>;
   /** True if the messages of the current step differ from those of the transcript. */
   readonly hasChangedMessages: boolean;
-  /** Returns a result of `prepareStep` that replaces the instructions. */
-  setInstructions(instructions: Instructions): Prepared;
-  /** Returns the messages that a step has added. `taken`: the number of messages of the run's earlier steps. */
-  listNewMessages(step: Answer, taken: number): ModelMessage[];
+  /** Returns the messages that a step has added. */
+  listNewMessages(step: Answer): ModelMessage[];
   /** Receives each finished step. Absent if no hook can read the steps, so that the transcript need not rebuild them. */
   addStep?(step: Answer): void;
   /** Returns true if the agent's `stopWhen` ends the loop. */
   meetsStopCondition(): Promise<boolean>;
   /** Number of steps that a step count in `stopWhen` still allows. */
   readonly stepsBeforeStop: number;
-  /** Number of steps after which a new run takes over. */
-  readonly stepsPerRun: number;
   /** Ends the telemetry that the AI SDK has left open. */
   close(): Promise<void>;
   /** Receives the error that ends the conversation. */

@@ -173,12 +173,11 @@ export function makeToolSteps(
   owner: Pick<AnyAgent, 'name' | 'pool' | 'policy' | 'throttle'>,
   rights: Readonly<Record<string, ToolRights & ToolCompensation>>,
   open: (tool: string) => AiTool,
-  toolContext?: unknown,
 ): Map<string, AnyAgent> {
   const steps = new Map<string, AnyAgent>();
   for (const [tool, one] of Object.entries(rights)) {
     if (one.compensate === undefined) continue;
-    const agent = makeToolAgent(owner, tool, one, () => open(tool), toolContext);
+    const agent = makeToolAgent(owner, tool, one, () => open(tool));
     const [alike] = [...steps].find(([, other]) => other.name === agent.name) ?? [];
     if (alike !== undefined)
       throw invalid(

@@ -230,10 +230,10 @@ export class LoopRun implements AdaptedRun {
       if (reason !== undefined)
         context.decide({ type: 'toolsEnded', rationale: `The model had to answer without tools: ${reason}` });
     }
-    if (reason === undefined) return {};
-    const current =
-      prepared.instructions ?? prepared.system ?? withParagraphs(settings.instructions, paragraphs);
-    return { ...withoutTools, ...this.adapter.setInstructions(withLastCallRule(current, reason)) };
+    const current = prepared.instructions ?? withParagraphs(settings.instructions, paragraphs);
+    // The AI SDK would keep the instructions of the step before, which may have ended the tools.
+    if (reason === undefined) return taken.steps === 0 ? {} : omitUndefined({ instructions: current });
+    return { ...withoutTools, ...omitUndefined({ instructions: withLastCallRule(current, reason) }) };
   }
 
   /** Lets the calls that an earlier attempt has begun end, whatever today's settings allow. */
@@ -266,8 +266,7 @@ export class LoopRun implements AdaptedRun {
     if (this.missingCalls > 0 && lastCallReason(state, true) !== undefined) return true;
     // The AI SDK keeps the pictures of a run until its end.
     const hasOldPictures = (transcript.pictures?.released ?? 0) - this.releasedBefore >= OLD_PICTURES_PER_RUN;
-    const isLong =
-      (this.taken.steps >= adapter.stepsPerRun || hasOldPictures) && state.unfinished === undefined;
+    const isLong = hasOldPictures && state.unfinished === undefined;
     const isResumed = this.call.resumed?.hasRemoved === true || recorded?.isImported === true;
     const startsAgain = this.setup.compaction.isDue || isResumed || isLong;
     if (!startsAgain) this.hasAddedMessages = await parts.beforeCall(conversation);
@@ -283,7 +282,7 @@ export class LoopRun implements AdaptedRun {
     const { state } = transcript;
     if (step === undefined || step === this.lastTaken) return;
     this.lastTaken = step;
-    const messages = adapter.listNewMessages(step, taken.messages);
+    const messages = adapter.listNewMessages(step);
     taken.steps += 1;
     taken.messages += messages.length;
     const declared = Object.keys({ ...this.call.offered, ...this.call.resumed?.tools });

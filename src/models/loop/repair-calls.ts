@@ -5,12 +5,14 @@ import type { LoopSettings } from './conversation-options';
 import type { Repair, RequestedCall } from './open-step';
 import type { Conversing } from './transcript';
 
-type RepairHook = NonNullable<LoopSettings['experimental_repairToolCall']>;
+type RepairHook = NonNullable<LoopSettings['repairToolCall']>;
 
 /** Returns the settings that replace the agent's hook. A recorded repair also applies if a deployment has removed the hook. */
-export function recordRepairs({ transcript, context, tools }: Conversing<unknown>, settings: object): object {
-  const hook = (Reflect.get(settings, 'repairToolCall') ??
-    Reflect.get(settings, 'experimental_repairToolCall')) as RepairHook | undefined;
+export function recordRepairs(
+  { transcript, context, tools }: Conversing<unknown>,
+  settings: LoopSettings,
+): object {
+  const hook = settings.repairToolCall ?? settings.experimental_repairToolCall;
   if (hook === undefined && !transcript.step?.requestedCalls.some(({ repair }) => repair)) return {};
   const taken = new WeakSet<RequestedCall>();
   const recorded: RepairHook = async (options) => {
@@ -46,7 +48,7 @@ export function recordRepairs({ transcript, context, tools }: Conversing<unknown
     if (requested.repair.error !== undefined) throw new Error(requested.repair.error);
     return requested.repair.call ? requested.call : null;
   };
-  return { repairToolCall: recorded, experimental_repairToolCall: recorded };
+  return { repairToolCall: recorded };
 }
 
 function isSameCall(one: LanguageModelV3ToolCall, other: LanguageModelV3ToolCall): boolean {

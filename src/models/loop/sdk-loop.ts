@@ -1,5 +1,5 @@
 /**
- * Runs the tool loop of the agent's AI SDK, 6 or 7, from the end of the transcript until the model answers.
+ * Runs the tool loop of the AI SDK from the end of the transcript until the model answers.
  *
  * 1. Each finished step goes into the transcript. So the loop can stop after any step, and start again as a new run.
  * 2. Every run starts in the same way, whether it follows a crash, a wait or a summary. See `loop-run.ts`.

@@ -1,5 +1,5 @@
 /**
- * Classifies each setting of a `ToolLoopAgent` and each field of a tool, in AI SDK 6 and 7.
+ * Classifies each setting of a `ToolLoopAgent` and each field of a tool.
  * `test/models/differential/settings.test-d.ts` fails when the SDK gains one that is missing here.
  */
 import type { ToolLoopAgentSettings, ToolSet } from 'ai';
@@ -28,7 +28,6 @@ export const AGENT_SETTINGS = {
   activeTools: 'honoured',
   allowSystemInMessages: 'honoured',
   callOptionsSchema: 'honoured',
-  experimental_context: 'honoured',
   experimental_download: 'honoured',
   experimental_onStart: 'honoured',
   experimental_onStepStart: 'honoured',
@@ -128,10 +127,9 @@ export const TOOL_FIELDS = {
   needsApproval: { refused: RUN_BY_PROVIDER, if: (rule, tool) => rule !== false && isRunByProvider(tool) },
 } satisfies Table<AiTool>;
 
-/** Without a `ToolLoopAgent`, AI SDK 6 runs the loop. */
 const PLAIN_TOOL_FIELDS: Table<AiTool> = {
   ...TOOL_FIELDS,
-  deferLoading: { warned: 'it needs a ToolLoopAgent of AI SDK 7', if: Boolean },
+  deferLoading: { warned: 'it needs a ToolLoopAgent', if: Boolean },
 };
 
 /** The arguments of a call, which `prepareCall` gets next to the settings. */
@@ -162,7 +160,7 @@ export function checkSdkSettings(
 /** Checks a tool of the AI SDK in `tools` of a model agent. Throws ConfigInvalid. */
 export function checkPlainTool(agent: string, path: string, tool: AiTool): void {
   if (Symbol.for('vercel.ai.toolSearch') in tool)
-    throw refuseField(agent, path, '`toolSearch()` needs a ToolLoopAgent of AI SDK 7. Pass one as `agent`');
+    throw refuseField(agent, path, '`toolSearch()` needs a ToolLoopAgent. Pass one as `agent`');
   checkFields(agent, `${path}.`, tool, PLAIN_TOOL_FIELDS);
 }
 

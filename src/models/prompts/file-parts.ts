@@ -3,6 +3,7 @@ import type { LanguageModelV3CallOptions, LanguageModelV3Message } from '@ai-sdk
 import type { FilePart, ModelMessage } from 'ai';
 import { type StoredFile, isStoredFile } from '../../core/values/stored-file';
 import { isRecord } from '../../core/values/json';
+import { withoutMediaParts } from '../providers/convert-files';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { readOfficeText } from '../../util/files/office/office-text';
 import { digest } from '../../util/digest';
@@ -61,9 +62,9 @@ export class FileContents {
     );
   }
 
-  /** Throws ArtifactMissing. */
+  /** Returns the messages for the AI SDK. Throws ArtifactMissing. */
   async withContents(messages: readonly ModelMessage[]): Promise<ModelMessage[]> {
-    const all = [...messages];
+    const all = messages.map(withoutMediaParts);
     const read = async (message: ModelMessage, index: number): Promise<void> => {
       const content = await Promise.all((message.content as object[]).map((part) => this.read(part)));
       all[index] = { ...message, content } as ModelMessage;

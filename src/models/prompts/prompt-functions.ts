@@ -13,7 +13,7 @@ import type { StoredFile } from '../../core/values/stored-file';
 import { isRecord, shownJson } from '../../core/values/json';
 import { aiSdk } from '../ai-sdk';
 import { type MessageWithFiles, withEmptyFiles } from './file-parts';
-import { convertMessageFiles, convertPart, needsVersion7 } from '../providers/convert-files';
+import { convertMessageFiles, convertPart } from '../providers/convert-files';
 
 /** Context of the functions `instructions` and `prompt`. They cannot call other agents. */
 export type PromptContext = Omit<AgentContext, 'call'>;
@@ -25,22 +25,22 @@ export type Prompt =
   | readonly (ModelMessage | MessageWithFiles)[];
 
 /** The results of `prompt` that `modelAgent` accepts. Programs also read the exported options, so those keep {@link Prompt}. */
-export type AcceptedPrompt = Prompt | Version7Prompt;
+export type AcceptedPrompt = Prompt | OtherSdkPrompt;
 
-/** A prompt of AI SDK 7. Cadre cannot import the types of that version. */
-type Version7Prompt =
-  | readonly (Version7UserPart | StoredFile)[]
+/** A prompt that has the types of another version of the AI SDK than Cadre's. */
+type OtherSdkPrompt =
+  | readonly (OtherSdkUserPart | StoredFile)[]
   | readonly {
       readonly role: 'system' | 'user' | 'assistant' | 'tool';
-      readonly content: string | readonly (Version7UserPart | Version7AnswerPart | StoredFile)[];
+      readonly content: string | readonly (OtherSdkUserPart | OtherSdkAnswerPart | StoredFile)[];
     }[];
 
-type Version7UserPart =
+type OtherSdkUserPart =
   | { readonly type: 'text'; readonly text: string }
   | { readonly type: 'image'; readonly image: string | object }
   | { readonly type: 'file'; readonly mediaType: string; readonly data: string | object };
 
-type Version7AnswerPart =
+type OtherSdkAnswerPart =
   | { readonly type: 'reasoning'; readonly text: string }
   | { readonly type: 'tool-call' | 'tool-result'; readonly toolCallId: string; readonly toolName: string }
   | { readonly type: 'custom' | 'reasoning-file' | 'tool-approval-request' | 'tool-approval-response' };
@@ -189,13 +189,8 @@ function expectedMessage(message: unknown, allowsSystem: boolean): string | unde
   return approves ? 'no tool approval (a person answers it in the inbox)' : undefined;
 }
 
-/** Validates with the schema of version 6. The loop of version 7 validates the parts that only it accepts. */
 function parseMessage(message: unknown): ModelMessage | undefined {
-  const known =
-    isRecord(message) && Array.isArray(message['content'])
-      ? { ...message, content: message['content'].filter((part) => !needsVersion7(part)) }
-      : message;
-  return aiSdk().modelMessageSchema.safeParse(withEmptyFiles(known)).data;
+  return aiSdk().modelMessageSchema.safeParse(withEmptyFiles(message)).data;
 }
 
 const APPROVALS: readonly string[] = ['tool-approval-request', 'tool-approval-response'];

@@ -1,4 +1,7 @@
-/** Supports model objects of the AI SDK. Models of `ai` 7 are adapted to the interface of `ai` 6. */
+/**
+ * Supports model objects of the AI SDK. Cadre records requests and answers in version 3 of the model interface, which is
+ * that of `ai` 6. So a model of `ai` 7 gets an adapter.
+ */
 import type {
   LanguageModelV3,
   LanguageModelV3CallOptions,
@@ -8,10 +11,10 @@ import type {
 } from '@ai-sdk/provider';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
-import { warnOnce } from '../../util/warn-of-options';
 import { withErrorBodies } from './error-body';
 import { generateWithDefaults } from './missing-fields';
-import { hasStoredTools, withStrictSchemas, withoutStorage } from './openai-model';
+import { hasStoredTools, withErrorsAsText, withStrictSchemas, withoutStorage } from './openai-model';
+import { forVersion6 } from './version6-model';
 
 /** A model of `ai` 6 or 7. Its options and results differ between patch versions, so they have no types here. */
 export interface ModelObject {
@@ -76,10 +79,10 @@ export function hasMiddleware(model: string | object): boolean {
   return MIDDLEWARE in model || /\btype:\s*["'`]generate["'`]/.test(String(Reflect.get(model, 'doGenerate')));
 }
 
-/** Marks the adapter of a model of `ai` 7. */
+/** Marks the adapter of a user's model of `ai` 7. */
 const ADAPTER = Symbol.for('cadre.model-adapter');
 
-/** Returns true if a model of `ai` 7 gets the requests of `model`. */
+/** Returns true if a user's model of `ai` 7 gets the requests of `model`. */
 export function isAdapter(model: LanguageModelV3): boolean {
   return ADAPTER in model;
 }
@@ -87,41 +90,44 @@ export function isAdapter(model: LanguageModelV3): boolean {
 /** Returns `model` with the interface of `ai` 6. Returns names unchanged. */
 export function languageModel<Name extends string>(model: Name | ModelObject): Name | LanguageModelV3 {
   return typeof model === 'object' && model.specificationVersion === 'v4'
-    ? asVersion3(model)
+    ? Object.assign(asVersion3(model), { [ADAPTER]: true })
     : (model as Name | LanguageModelV3);
 }
 
 /** Returns `model` with JSON schemas converted to a form that its provider accepts, and without stored answers. */
 export function openModelObject(model: ModelObject): LanguageModelV3 {
   const adapted = languageModel<never>(withErrorBodies(model));
-  const strict = withStrictSchemas(adapted);
+  const strict = withStrictSchemas(isAdapter(adapted) || isOwnModel(model) ? adapted : forVersion6(adapted));
   const opened = model.provider.endsWith('.responses') ? withoutStorage(strict, hasStoredTools) : strict;
   return isAdapter(adapted) ? Object.assign(opened, { [ADAPTER]: true }) : opened;
 }
 
-function asVersion3(model: ModelObject): LanguageModelV3 & { readonly [ADAPTER]: true } {
+/** Adapts a model of `ai` 7. The parts of an answer that only its interface has pass unchanged. */
+export function asVersion3(model: ModelObject): LanguageModelV3 {
   return {
     specificationVersion: 'v3',
     provider: model.provider,
     modelId: model.modelId,
     supportedUrls: model.supportedUrls,
-    [ADAPTER]: true,
     ...(hasMiddleware(model) && { [MIDDLEWARE]: true }),
     doGenerate: async (options) => {
-      const answer = (await generateWithDefaults(model, optionsOf(options))) as LanguageModelV3GenerateResult;
+      const answer = (await generateWithDefaults(
+        model,
+        optionsOf(options, model),
+      )) as LanguageModelV3GenerateResult;
       return {
         ...answer,
-        content: answer.content.filter(isKnown).map(withPlainData),
+        content: answer.content.map(withPlainData),
         finishReason: finishReasonOf(answer.finishReason),
       };
     },
     doStream: async (options) => {
-      const answer = (await model.doStream(optionsOf(options))) as Awaited<
+      const answer = (await model.doStream(optionsOf(options, model))) as Awaited<
         ReturnType<LanguageModelV3['doStream']>
       >;
       const parts = new TransformStream<LanguageModelV3StreamPart, LanguageModelV3StreamPart>({
         transform(part, controller) {
-          if (!isKnown(part)) return;
+          if (isStreamDetail(part)) return;
           const finish =
             part.type === 'finish' ? { ...part, finishReason: finishReasonOf(part.finishReason) } : part;
           controller.enqueue(withPlainData(finish));
@@ -132,13 +138,9 @@ function asVersion3(model: ModelObject): LanguageModelV3 & { readonly [ADAPTER]:
   };
 }
 
-/** Returns false for parts that exist only in version 4 of the interface. Warns if the provider needs one again. */
-function isKnown({ type, kind }: { readonly type: string; readonly kind?: unknown }): boolean {
-  if (type === 'custom' && String(kind).endsWith('compaction'))
-    warnOnce(
-      `The provider's compaction has no effect: Cadre does not send the part "${String(kind)}" back. Turn it off, because Cadre summarises long conversations itself`,
-    );
-  return !['custom', 'reasoning-file', 'ping'].includes(type);
+/** Returns true for an event that describes only the stream. The whole answer has no such part. */
+function isStreamDetail({ type, kind }: { readonly type: string; readonly kind?: unknown }): boolean {
+  return type === 'ping' || kind === 'anthropic.message_start';
 }
 
 /** Converts the finish reason. Only version 4 has `interrupted`, for a stream that ended without a reason. */
@@ -160,8 +162,8 @@ function withPlainData<Part extends { readonly type: string }>(part: Part): Part
   return { ...part, data: data['data'] ?? String(data['url']) };
 }
 
-function optionsOf({ prompt, ...options }: LanguageModelV3CallOptions): unknown {
-  return { ...options, prompt: prompt.map(messageOf) };
+function optionsOf({ prompt, ...options }: LanguageModelV3CallOptions, { provider }: ModelObject): unknown {
+  return { ...options, prompt: withErrorsAsText(prompt, provider).map(messageOf) };
 }
 
 function messageOf(message: LanguageModelV3Message): unknown {
@@ -170,7 +172,7 @@ function messageOf(message: LanguageModelV3Message): unknown {
 }
 
 function partOf(part: Exclude<LanguageModelV3Message['content'], string>[number]): unknown {
-  if (part.type === 'file') return { ...part, data: dataOf(part.data) };
+  if ('data' in part) return { ...part, data: dataOf(part.data) };
   if (part.type !== 'tool-result' || part.output.type !== 'content') return part;
   const value = part.output.value.map((one) => {
     switch (one.type) {

@@ -5,6 +5,7 @@
 import type {
   LanguageModelV3,
   LanguageModelV3CallOptions,
+  LanguageModelV3Prompt,
   LanguageModelV3StreamPart,
 } from '@ai-sdk/provider';
 import { isRecord, valueAt } from '../../core/values/json';
@@ -16,6 +17,8 @@ import { generateWithDefaults } from './missing-fields';
 const STORAGE_OPTIONS = ['store', 'previousResponseId', 'conversation'] as const;
 /** OpenAI's tools whose results the AI SDK can send back only as references to stored answers. */
 const STORED_TOOLS = /^openai\.(?:mcp|code_interpreter|file_search|image_generation)$/;
+/** The providers of the classes in OpenAI's package. Azure, Bedrock and `createOpenAI` give them other names. */
+const WRAPS_ERRORS = /\.(?:responses|chat)$/;
 
 /**
  * Returns `model` of the Responses API with requests that do not depend on stored answers, so that a conversation
@@ -81,7 +84,26 @@ function withLooseTools(options: LanguageModelV3CallOptions): LanguageModelV3Cal
   return { ...options, tools };
 }
 
-type OpenaiOptions = Record<string, boolean>;
+/** Sends the errors of tools as text. OpenAI's package would wrap them in JSON, which escapes the marks of untrusted text. */
+export function withErrorsAsText(prompt: LanguageModelV3Prompt, provider: string): LanguageModelV3Prompt {
+  if (!WRAPS_ERRORS.test(provider)) return prompt;
+  return prompt.map((message) => {
+    if (message.role !== 'tool') return message;
+    const content = message.content.map((part) =>
+      part.type === 'tool-result' && part.output.type === 'error-text'
+        ? { ...part, output: { ...part.output, type: 'text' as const } }
+        : part,
+    );
+    return { ...message, content };
+  });
+}
+
+/** Asks for a summary of the reasoning only if the caller does. OpenAI's package would ask whenever an effort is set. */
+export function withoutSummaries(model: LanguageModelV3): LanguageModelV3 {
+  return withRequests(model, (options) => withOptions(options, { reasoningSummary: null }, 'openai'));
+}
+
+type OpenaiOptions = Record<string, boolean | null>;
 
 /**
  * Adds default options for OpenAI, and for the provider `name` if it reads its own key. Options of the caller

@@ -1,6 +1,6 @@
 /**
- * Converts files for early releases of AI SDK 7, such as 7.0.77. They call a version 3 model through a proxy that
- * reports version 4 and converts nothing. Later releases convert files, and call the model itself.
+ * Converts files for a caller that takes a version 3 model for one of version 4. Cadre's own loop does so. So do early
+ * releases of AI SDK 7, such as 7.0.77, whose proxy converts nothing.
  */
 import type {
   LanguageModelV3,

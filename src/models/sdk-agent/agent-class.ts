@@ -12,8 +12,6 @@ import { CHANGED_PROMPT } from './prepare-call';
 import { AGENT_SETTINGS } from '../loop/sdk-settings';
 
 type AgentClass = new (settings: LoopSettings) => Loop & { readonly settings?: LoopSettings };
-/** The method `prepareCall` of AI SDK 6 returns the instructions as `system`. */
-type MethodResult = CallOptions & { readonly system?: LoopSettings['instructions'] };
 
 // These patterns read source code, also as compilers write it for older targets.
 const CALLS_SUPER = /super\s*\.generate\b|\.generate\.(?:call|apply)\(|["']generate["']/;
@@ -30,7 +28,8 @@ export function readAgentClass(
   for (let one = Reflect.getPrototypeOf(agent); one !== null; one = Reflect.getPrototypeOf(one))
     chain.push(one);
   const base = chain.findLast((one) => Object.hasOwn(one, 'generate') && Object.hasOwn(one, 'prepareCall'));
-  if (base === undefined) throw invalid(name, 'agent', 'a ToolLoopAgent of AI SDK 6 or 7', typeof agent);
+  if (base === undefined) throw invalid(name, 'agent', 'a ToolLoopAgent of AI SDK 7', typeof agent);
+  if (!('agentHeaders' in base)) throw refuseVersion6(name);
   const subclasses = chain.slice(0, chain.indexOf(base));
   const overrides = (method: string): boolean => Reflect.get(agent, method) !== Reflect.get(base, method);
   const owner = `The class ${agent.constructor.name} of agent "${name}"`;
@@ -83,6 +82,14 @@ export function readAgentClass(
   };
 }
 
+/** The class of AI SDK 6 lacks the private method `agentHeaders`, and runs its hooks by other rules. */
+function refuseVersion6(name: string): CadreError {
+  return new CadreError(
+    'ConfigInvalid',
+    `Expected \`agent\` of agent "${name}" to be a ToolLoopAgent of AI SDK 7, got one of AI SDK 6. Run \`npm install ai@7\` and \`npx @ai-sdk/codemod v7\`. Its open steps then continue`,
+  );
+}
+
 function passesSettingsOn(Class: AgentClass, settings: LoopSettings): boolean {
   const prepareCall: LoopSettings['prepareCall'] = (call) => call;
   const lacking: Record<string, undefined> = {};
@@ -114,9 +121,8 @@ async function runPrepareCall(copy: Loop, settings: LoopSettings, call: CallOpti
   // The SDK has checked `options` already, and a schema may transform them only once.
   const value = { ...settings, ...current, prepareCall: settings.prepareCall, callOptionsSchema: undefined };
   Object.defineProperty(copy, 'settings', { value });
-  const override = Reflect.get(copy, 'prepareCall') as (options: object) => Promise<MethodResult>;
-  const { system, ...prepared } = await override.call(copy, omitUndefined({ prompt, messages, options }));
-  return { ...prepared, ...omitUndefined({ instructions: system }) };
+  const override = Reflect.get(copy, 'prepareCall') as (options: object) => Promise<CallOptions>;
+  return override.call(copy, omitUndefined({ prompt, messages, options }));
 }
 
 /** Gives `copy` the settings. Its `generate` must run the loop once, and return the answer that is recorded. */

@@ -1,5 +1,5 @@
 /**
- * Shows hooks a call that `toolApproval` denies as AI SDK 7 does: with an automatic approval response, and without events
+ * Shows hooks a call that `toolApproval` denies as the AI SDK does: with an automatic approval response, and without events
  * of an execution. Nothing here decides whether a call runs. `call-tool.ts` refuses and records it.
  */
 import { valueAt } from '../../core/values/json';

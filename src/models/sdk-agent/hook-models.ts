@@ -17,6 +17,7 @@ import { digest } from '../../util/digest';
 import type { ModelCalls } from '../call/call-model';
 import { toStreamResult } from '../frameworks/answer-stream';
 import type { Conversing } from '../loop/transcript';
+import { listVersion6Requests } from '../providers/recorded-form';
 
 /** The hook that runs: `call`, or the number of its step. */
 interface Caller {
@@ -80,15 +81,21 @@ export class HookModels {
     }
   }
 
-  private async chooseName({ prompt, tools, responseFormat }: LanguageModelV3CallOptions): Promise<string> {
+  private async chooseName(given: LanguageModelV3CallOptions): Promise<string> {
+    const { prompt, tools, responseFormat } = given;
     const { transcript } = this.conversation;
     const { name, isAnswered } = this.caller ?? {
       name: `tools${transcript.steps.length}`,
       isAnswered: false,
     };
     const kind = `hook-${name}-${digest(canonicalJson([tools ?? null, responseFormat ?? null]), 6)}-`;
-    const request = `${kind}${digest(canonicalJson(prompt), 12)}`;
-    const recorded = isAnswered ? await transcript.listAnsweredAsides(kind) : [];
+    const nameRequest = (messages: typeof prompt): string => `${kind}${digest(canonicalJson(messages), 12)}`;
+    const answered = await transcript.listAnsweredAsides(kind);
+    const forms = answered.length === 0 ? [] : [given, ...listVersion6Requests(given)];
+    const request =
+      forms.map((form) => nameRequest(form.prompt)).find((one) => answered.includes(one)) ??
+      nameRequest(prompt);
+    const recorded = isAnswered ? answered : [];
     let exact = request;
     for (let number = 2; this.taken.has(exact); number += 1) exact = `${request}-${number}`;
     const chosen = recorded.includes(exact) ? exact : (recorded.find((one) => !this.taken.has(one)) ?? exact);

@@ -13,14 +13,12 @@ import type { Conversing } from '../loop/transcript';
 interface SdkEvent {
   readonly steps: Answer[];
   readonly toolCall: { readonly toolCallId: string };
-  readonly response: object;
   readonly error: unknown;
 }
 type Listener = (event: SdkEvent) => unknown;
 
 export interface ListenedRun {
   readonly history: StepHistory;
-  readonly isVersion7: boolean;
   /** Returns the steps that have led to the answer, or undefined if another run continues it. */
   readAnswerSteps(): Promise<Answer[] | undefined>;
   isFailure(error: unknown): boolean;
@@ -67,10 +65,8 @@ export class RunListeners {
         return (event) => this.answerEvents.report(name, () => listen(event));
       // This one reads no record, because the calls of an answer must start together and in their order.
       case 'onToolExecutionStart':
-      case 'onToolCallStart':
         return (event) => isOfDeniedCall(event) || this.hasBegun(event.toolCall.toolCallId) || listen(event);
       case 'onToolExecutionEnd':
-      case 'onToolCallFinish':
         return (event) =>
           isOfDeniedCall(event) ||
           this.answerEvents.report(`${name} ${event.toolCall.toolCallId}`, () => listen(event));
@@ -90,10 +86,9 @@ export class RunListeners {
   /** Calls `onStepEnd` for the next step of the history. Must run before any other hook gets the step. */
   async reportStep(step: Answer): Promise<void> {
     const { settings } = this.conversation;
-    const { history, isVersion7 } = this.run;
+    const { history } = this.run;
     showDenials(step.content);
-    const listen = ((isVersion7 ? Reflect.get(settings, 'onStepEnd') : undefined) ??
-      settings.onStepFinish) as typeof settings.onStepFinish;
+    const listen = settings.onStepEnd ?? settings.onStepFinish;
     if (listen === undefined) return;
     await this.answerEvents.report('onStepEnd', () => listen(history.complete(step, history.length)));
   }
@@ -119,14 +114,15 @@ export class RunListeners {
     const totalUsage = sumUsage(steps);
     const { messages: all, state } = this.conversation.transcript;
     const messages = all.slice(state.askedAt).filter(({ role }) => role !== 'user');
-    const common = { ...event, steps, totalUsage, stepNumber: last.stepNumber };
-    if (!this.run.isVersion7) return { ...common, response: { ...event.response, messages } };
-    // In AI SDK 7, each list of a step except its reasoning covers all steps.
+    // Each list of a step except its reasoning covers all steps.
     const lists = Object.entries(event)
       .filter(([field, value]) => Array.isArray(value) && field in last && field !== 'reasoning')
       .map(([field]) => [field, steps.flatMap((step): unknown => Reflect.get(step, field) ?? [])]);
     return {
-      ...common,
+      ...event,
+      steps,
+      totalUsage,
+      stepNumber: last.stepNumber,
       ...Object.fromEntries(lists),
       usage: totalUsage,
       responseMessages: messages,

@@ -1,5 +1,5 @@
 /**
- * Adapts a user's `ToolLoopAgent` of AI SDK 6 or 7 to the loop. Other model agents run no code of this folder.
+ * Adapts a user's `ToolLoopAgent` to the loop. Other model agents run no code of this folder.
  *
  * 1. All calls of models and tools are recorded, even if a hook replaces the model or a tool.
  * 2. The agent's hooks see one conversation. `step-history.ts` restores their state, and `run-listeners.ts` their events.
@@ -8,6 +8,7 @@ import type { LanguageModel, ModelMessage } from 'ai';
 import { isRefusal } from '../../core/breaker/refusal';
 import { isCadreError, isHandedBack } from '../../core/errors/failures';
 import { isQuestionFailure } from '../../core/task/questions';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ModelCalls } from '../call/call-model';
 import type {
   AdaptedCall,
@@ -21,9 +22,9 @@ import type {
 } from '../loop/agent-adapter';
 import { isSameList } from '../loop/changed-messages';
 import { type Compaction, TURNS_TOO_LONG } from '../loop/compaction';
-import type { Answer, Loop, LoopSettings } from '../loop/conversation-options';
+import type { Answer, LoopSettings } from '../loop/conversation-options';
 import type { HookEvents } from '../loop/hook-events';
-import { type Instructions, withMissingParagraphs } from '../loop/instructions';
+import { withMissingParagraphs } from '../loop/instructions';
 import type { Conversing } from '../loop/transcript';
 import { ImportedCalls } from '../thread/imported-calls';
 import { SdkApprovals } from '../tools/sdk-approvals';
@@ -55,11 +56,8 @@ export function makeSdkAgentAdapter(setup: AdapterSetup): AgentAdapter {
 }
 
 class SdkAgentRun implements RunAdapter {
-  /** The hooks would notice a new run. */
-  readonly stepsPerRun = Infinity;
   hasChangedMessages = false;
-  /** These two are set at the first step. */
-  isVersion7 = false;
+  /** Set at the first step. */
   history!: StepHistory;
   /** The facts that `prepareCall` fixes for the run. */
   private call!: PreparedCall & StopConditions;
@@ -87,10 +85,6 @@ class SdkAgentRun implements RunAdapter {
     });
   }
 
-  get agent(): Loop {
-    return this.run.agent;
-  }
-
   get stepsBeforeStop(): number {
     return (this.call.stepCount ?? Infinity) - this.history.length;
   }
@@ -100,7 +94,7 @@ class SdkAgentRun implements RunAdapter {
       this.run.latest = step;
       if (!this.conversation.tools.hasEnded) await this.listeners.reportStep(step);
     };
-    return { ...this.listeners.wrapAll(settings), onStepEnd, onStepFinish: onStepEnd, onError: undefined };
+    return { ...this.listeners.wrapAll(settings), onStepEnd, onError: undefined };
   }
 
   adaptHead(stored: ModelMessage[]): ModelMessage[] {
@@ -121,7 +115,7 @@ class SdkAgentRun implements RunAdapter {
     this.call = { settings, head, isChanged, ...readStopConditions(settings) };
     if (conversation.followsStepCount)
       transcript.setMaxSteps(limitByStepCount(this.call.stepCount, turn !== undefined), isRecorded);
-    this.search = ToolSearch.of(settings.tools ?? {}, this);
+    this.search = ToolSearch.of(settings.tools ?? {}, this.run.agent);
     const approvals = SdkApprovals.of(settings);
     return {
       settings,
@@ -144,9 +138,8 @@ class SdkAgentRun implements RunAdapter {
     const { call, search } = this;
     const { transcript, settings } = this.conversation;
     if (this.history === undefined) {
-      this.isVersion7 = 'responseMessages' in step;
       this.history = new StepHistory({
-        sdk: this,
+        agent: this.run.agent,
         transcript,
         head: call.head,
         tools: offered,
@@ -156,13 +149,12 @@ class SdkAgentRun implements RunAdapter {
     }
     const prepared = await this.runPrepareStep(step, paragraphs);
     const { messages = step.messages } = prepared;
-    const staysChanged = call.isChanged || (this.isVersion7 && this.hasChangedMessages);
-    const isChanged = staysChanged || !isSameList(messages, step.messages);
+    const isChanged = call.isChanged || this.hasChangedMessages || !isSameList(messages, step.messages);
     this.hasChangedMessages = isChanged;
     this.setup.compaction.prepared = { messages, length: transcript.messages.length, isChanged };
     if (search === undefined) return prepared;
     const active = prepared.activeTools ?? call.settings.activeTools ?? Object.keys(offered);
-    const toolsContext: unknown = Reflect.get({ ...step, ...prepared }, 'toolsContext');
+    const { toolsContext = step.toolsContext } = prepared;
     return {
       ...prepared,
       activeTools: search.listLoaded(active, toolsContext, await this.history.readSteps()),
@@ -184,35 +176,32 @@ class SdkAgentRun implements RunAdapter {
     const importedCalls = (this.importedCalls ??= new ImportedCalls(conversation.transcript.exchanges));
     const given: LanguageModel = await hookModels.open(settings.model);
     await this.quote.check(async (messages, exchanges) => {
-      const options = {
-        ...step,
-        model: given,
-        messages,
-        ...(this.isVersion7 && { initialMessages: messages }),
-      };
+      const options = { ...step, model: given, messages, initialMessages: messages };
       const result = await new ImportedCalls(exchanges).runHook((one) => hook(one, 'quote'), options);
       return result.messages ?? messages;
     });
-    const { model, system, instructions, ...returned } = await history.prepare(
+    const {
+      model,
+      system: _system,
+      instructions,
+      ...returned
+    } = await history.prepare(
       (options) => importedCalls.runHook((one) => hideLatestNotes(one, hook), options),
       { ...step, model: given },
     );
     checkToolSteps(conversation.toolSteps?.keys() ?? [], conversation.settings, returned);
-    const own = this.isVersion7 ? instructions : system;
     return {
       ...returned,
       ...(model !== undefined && { model: await this.setup.models.wrap(hookModels.unwrap(model)) }),
-      ...(own !== undefined && this.setInstructions(withMissingParagraphs(own, paragraphs))),
+      ...omitUndefined({
+        instructions:
+          instructions === undefined ? undefined : withMissingParagraphs(instructions, paragraphs),
+      }),
     };
   }
 
-  setInstructions(instructions: Instructions): Prepared {
-    return { [this.isVersion7 ? 'instructions' : 'system']: instructions };
-  }
-
-  /** In AI SDK 6, a step has the messages of all steps so far. */
-  listNewMessages(step: Answer, taken: number): ModelMessage[] {
-    return step.response.messages.slice(this.isVersion7 ? 0 : taken);
+  listNewMessages(step: Answer): ModelMessage[] {
+    return step.response.messages;
   }
 
   addStep(step: Answer): void {

@@ -2,7 +2,7 @@
  * Gives one run of the AI SDK's loop the state that it would have if it had made all steps of the conversation.
  *
  * 1. The earlier steps are rebuilt from their records, when a hook first needs them.
- * 2. `prepareStep` passes contexts on to later steps, and in AI SDK 7 also instructions and messages. They can hold keys and
+ * 2. `prepareStep` passes contexts, instructions and messages on to later steps. They can hold keys and
  *    clients, so they are not stored. Instead, the hook runs again for each earlier step.
  * 3. A hook that has had nothing to pass on does not run again.
  */
@@ -14,19 +14,18 @@ import { joinMessages } from '../../storage/transcript/view';
 import { mapConcurrently } from '../../util/map-concurrently';
 import type { Prepared, StepOptions } from '../loop/agent-adapter';
 import { applySummary, isSameList } from '../loop/changed-messages';
-import type { Answer } from '../loop/conversation-options';
+import type { Answer, Loop } from '../loop/conversation-options';
 import type { Instructions } from '../loop/instructions';
 import { rebuildStep } from './rebuild-step';
-import type { RunningSdk } from './silent-step';
 import type { StepTranscript } from '../loop/transcript';
 
 export type PrepareStep = (options: StepOptions) => Promise<Prepared>;
 
-const CONTEXTS = ['experimental_context', 'runtimeContext', 'toolsContext'];
+const CONTEXTS = ['runtimeContext', 'toolsContext'];
 const READ_AT_ONCE = 16;
 
 export interface HistoryOptions {
-  readonly sdk: RunningSdk;
+  readonly agent: Loop;
   readonly transcript: StepTranscript;
   /** The messages before the first answer, as `prepareCall` has left them. */
   readonly head: ModelMessage[];
@@ -59,13 +58,13 @@ export class StepHistory {
   }
 
   async readSteps(): Promise<Answer[]> {
-    const { sdk, transcript, tools } = this.options;
+    const { agent, transcript, tools } = this.options;
     this.earlier ??= mapConcurrently(
       [...transcript.steps.keys()].slice(0, this.first),
       READ_AT_ONCE,
       async (number) => {
-        const step = await rebuildStep(sdk, transcript, number, tools);
-        return Object.assign(this.complete(step, number, number), pickContexts(this.options.initial));
+        const step = await rebuildStep(agent, transcript, number, tools);
+        return Object.assign(this.complete(step, number), pickContexts(this.options.initial));
       },
     );
     return [...(await this.earlier), ...this.own];
@@ -75,16 +74,10 @@ export class StepHistory {
     this.own.push(this.complete(step, this.length));
   }
 
-  /** Returns a step as part of the whole conversation. `lacks`: the number of steps that its run has not made. */
-  complete(step: Answer, stepNumber: number, lacks = this.first): Answer {
-    if (lacks === 0) return step;
-    // In AI SDK 6, a step has the messages of all steps so far.
-    const before = this.options.sdk.isVersion7 ? [] : this.listResponses(lacks);
-    const response = { ...step.response, messages: [...before, ...step.response.messages] };
-    return Object.assign(Object.create(Reflect.getPrototypeOf(step)) as Answer, step, {
-      stepNumber,
-      response,
-    });
+  /** Returns a step with its number in the whole conversation. */
+  complete(step: Answer, stepNumber: number): Answer {
+    if (step.stepNumber === stepNumber) return step;
+    return Object.assign(Object.create(Reflect.getPrototypeOf(step)) as Answer, step, { stepNumber });
   }
 
   /** Runs the agent's hook for the next step. Returns its result, with all that earlier steps have passed on. */
@@ -114,29 +107,24 @@ export class StepHistory {
     steps: Answer[],
     length: number,
   ): Promise<Prepared> {
-    const { sdk, transcript, head, hasPrepareCall } = this.options;
+    const { transcript, head, hasPrepareCall } = this.options;
     const before = this.continueChanged(length) ?? given.messages;
     const messages = [...before];
-    const ofVersion7 = sdk.isVersion7 && {
-      instructions: this.instructions,
-      initialMessages: head,
-      responseMessages: steps.flatMap(({ response }) => response.messages),
-    };
     const returned = await hook({
       ...given,
       ...this.contexts,
-      ...ofVersion7,
+      instructions: this.instructions,
+      initialMessages: head,
+      responseMessages: steps.flatMap(({ response }) => response.messages),
       messages,
       steps,
       stepNumber: steps.length,
     });
     const after = returned.messages ?? messages;
     this.contexts = { ...this.contexts, ...pickContexts(returned) };
-    if (sdk.isVersion7) {
-      this.instructions = returned.instructions ?? returned.system ?? this.instructions;
-      if (this.changed !== undefined || !isSameList(after, before))
-        this.changed = { messages: [...after], length, summary: transcript.summaryAt(length) };
-    }
+    this.instructions = returned.instructions ?? returned.system ?? this.instructions;
+    if (this.changed !== undefined || !isSameList(after, before))
+      this.changed = { messages: [...after], length, summary: transcript.summaryAt(length) };
     const hasContext = Object.values(this.contexts).some((context) => !isEmptyObject(context));
     if (
       hasPrepareCall ||
@@ -164,12 +152,6 @@ export class StepHistory {
     if (summary === undefined || summary.until === changed.summary?.until) return messages;
     return applySummary(messages, summary, transcript.messages.slice(summary.until, length));
   }
-
-  private listResponses(steps: number): ModelMessage[] {
-    const { transcript } = this.options;
-    const { messages, view } = transcript;
-    return messages.slice(view.opening, transcript.startOfStep(steps)).filter(({ role }) => role !== 'user');
-  }
 }
 
 function pickContexts(source: object): object {
@@ -178,7 +160,7 @@ function pickContexts(source: object): object {
   );
 }
 
-/** AI SDK 7 uses `{}` for a context that is not set. */
+/** The AI SDK uses `{}` for a context that is not set. */
 function isEmptyObject(value: unknown): boolean {
   return (value as object).constructor?.name === 'Object' && Object.keys(value as object).length === 0;
 }

@@ -1,14 +1,14 @@
 /**
- * Supports `toolSearch()` of AI SDK 7. The SDK remembers the found tools for one run, and would search without Cadre's guards.
+ * Supports `toolSearch()`. The SDK remembers the found tools for one run, and would search without Cadre's guards.
  * So a search is a recorded tool like any other, and the results in the finished steps decide which tools the model gets.
  */
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { ToolSet } from 'ai';
 import { valueAt } from '../../core/values/json';
 import type { AiTool } from '../tools/tool-types';
-import type { Answer } from '../loop/conversation-options';
+import type { Answer, Loop } from '../loop/conversation-options';
 import { parseShown } from '../loop/open-step';
-import { type RunningSdk, runSilentStep } from './silent-step';
+import { runSilentStep } from './silent-step';
 
 const SEARCH = Symbol.for('vercel.ai.toolSearch');
 const NO_USAGE = { inputTokens: {}, outputTokens: {} } as LanguageModelV3GenerateResult['usage'];
@@ -23,12 +23,12 @@ export class ToolSearch {
 
   private constructor(
     private readonly tools: ToolSet,
-    private readonly sdk: RunningSdk,
+    private readonly agent: Loop,
   ) {}
 
   /** Returns undefined unless one of the tools is a search. */
-  static of(tools: ToolSet, sdk: RunningSdk): ToolSearch | undefined {
-    return Object.values(tools).some(isToolSearch) ? new ToolSearch(tools, sdk) : undefined;
+  static of(tools: ToolSet, agent: Loop): ToolSearch | undefined {
+    return Object.values(tools).some(isToolSearch) ? new ToolSearch(tools, agent) : undefined;
   }
 
   /** Returns a search as an ordinary tool, which the SDK does not replace. */
@@ -43,9 +43,7 @@ export class ToolSearch {
     const found = steps
       .flatMap(({ toolResults }) => toolResults)
       .flatMap(({ toolName, output }) => (isToolSearch(this.tools[toolName]) ? listFound(output) : []));
-    return activeTools.filter(
-      (name) => !Reflect.get(this.tools[name] ?? {}, 'deferLoading') || found.includes(name),
-    );
+    return activeTools.filter((name) => !this.tools[name]?.deferLoading || found.includes(name));
   }
 
   private async search(toolName: string, input: unknown): Promise<unknown> {
@@ -63,7 +61,7 @@ export class ToolSearch {
       ...bare
     } = this.tools[toolName] as AiTool;
     const tools = { ...this.tools, [toolName]: bare as AiTool };
-    const { content, toolResults } = await runSilentStep(this.sdk, {
+    const { content, toolResults } = await runSilentStep(this.agent, {
       answer,
       tools,
       settings: this.settings,

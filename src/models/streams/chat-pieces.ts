@@ -94,7 +94,7 @@ export class ChatPieces {
 export function withoutBytes<Part extends { readonly type: string; readonly data?: unknown }>(
   part: Part,
 ): Part {
-  return part.type === 'file' && part.data instanceof Uint8Array
-    ? { ...part, data: Buffer.from(part.data).toString('base64') }
-    : part;
+  if (part.data instanceof Uint8Array) return { ...part, data: Buffer.from(part.data).toString('base64') };
+  // A file of the model's reasoning has its data in an object with its type.
+  return part.type === 'reasoning-file' ? { ...part, data: withoutBytes(part.data as Part) } : part;
 }

@@ -15,6 +15,7 @@ import { isRecord, valueAt } from '../../core/values/json';
 import { answerToolOf } from '../output/answer-tool';
 import { refusalIn, refusalAnswer } from '../output/refusal';
 import { readStatus } from '../providers/error-body';
+import { isProviderPart, pickCitations } from '../providers/provider-parts';
 import { omitUndefined } from '../../core/values/omit-undefined';
 
 /** Receives a part of an answer's stream. */
@@ -53,7 +54,7 @@ export async function streamed(
 
 /** Returns true if `part` adds to the answer. Keep-alives, empty pieces and metadata do not. */
 export function isContent(part: LanguageModelV3StreamPart): boolean {
-  return 'delta' in part ? part.delta !== '' : WHOLE_PARTS.includes(part.type);
+  return 'delta' in part ? part.delta !== '' : WHOLE_PARTS.includes(part.type) || isProviderPart(part);
 }
 
 const WHOLE_PARTS: readonly LanguageModelV3StreamPart['type'][] = [
@@ -122,6 +123,7 @@ class Answer {
   private awaitsReason = false;
 
   add(part: LanguageModelV3StreamPart): void {
+    if (isProviderPart(part)) return void this.content.push(part as Content);
     switch (part.type) {
       case 'text-start':
       case 'reasoning-start':
@@ -134,7 +136,7 @@ class Answer {
         return;
       case 'text-end':
       case 'reasoning-end':
-        this.piece(part);
+        Object.assign(this.piece(part), pickCitations(part));
         this.open.delete(makePartKey(part));
         return;
       case 'tool-result':

@@ -19,7 +19,6 @@ type Output = ToolResultPart['output'];
 
 interface HookOptions {
   readonly messages: ModelMessage[];
-  /** Only in AI SDK 7. */
   readonly initialMessages?: readonly ModelMessage[];
 }
 
@@ -134,7 +133,7 @@ export class ImportedCalls {
       result: escapeResult(toText('value' in output ? output.value : output)),
       isError: output.type.startsWith('error'),
     });
-    // AI SDK 7 passes the changed messages to the hook of the next step.
+    // The AI SDK passes the changed messages to the hook of the next step.
     this.records.add(text);
     return { type: 'text', text };
   }

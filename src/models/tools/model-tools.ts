@@ -202,9 +202,9 @@ export function checkAllRights(
   );
 }
 
-/** Converts a tool to one of the AI SDK 6, which runs the loop. */
+/** Converts a tool to one of the AI SDK, for Cadre's own loop. */
 export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
-  if (isSdkTool(tool)) return asVersion6(flattenTool(tool as AiTool));
+  if (isSdkTool(tool)) return forOwnLoop(flattenTool(tool as AiTool));
   const { description, input } = tool;
   const inputSchema = aiSdk().jsonSchema(toModelSchema(input).json as JsonSchema, {
     validate: (value) => checked(input, value),
@@ -222,8 +222,8 @@ export function toAiTool(tool: ModelTool | SdkTool | BrowserTool): AiTool {
   return { description, inputSchema, execute, [RETURNS_JSON]: true } as unknown as AiTool;
 }
 
-/** In AI SDK 7, a description may be a function, and the data of a file is wrapped in an object with its type. */
-function asVersion6(tool: AiTool): AiTool {
+/** Gives the tool a fixed description, and results in their recorded form. Only a `ToolLoopAgent` can defer a tool. */
+function forOwnLoop({ deferLoading: _deferred, ...tool }: AiTool): AiTool {
   const { description, toModelOutput } = tool as Omit<AiTool, 'description'> & { description?: unknown };
   const convert =
     toModelOutput &&

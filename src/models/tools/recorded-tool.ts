@@ -1,4 +1,4 @@
-/** Connects a tool of the AI SDK, 6 or 7, to {@link callTool}. */
+/** Connects a tool of the AI SDK to {@link callTool}. */
 import { partWriterOf } from '../../activities/streams/part-writer';
 import type { AgentLike } from '../../activities/tasks/step';
 import { assertNever } from '../../core/values/json';

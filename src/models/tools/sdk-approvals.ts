@@ -1,5 +1,4 @@
-/** Follows the setting `toolApproval` of AI SDK 7. The SDK would end its loop at an approval, so Cadre asks instead. */
-import { CadreError } from '../../core/errors/failures';
+/** Follows the setting `toolApproval` of a `ToolLoopAgent`. The SDK would end its loop at an approval, so Cadre asks instead. */
 import { isRecord } from '../../core/values/json';
 
 /** The argument of a general `toolApproval` function. */
@@ -68,18 +67,14 @@ export class SdkApprovals {
       ({ toolCall }) => toolCall.toolCallId === toolCallId && toolCall.toolName === name,
     );
     const [asked] = index < 0 ? [] : this.asked.splice(index, 1);
-    return asked === undefined ? this.readRule(name, undefined) : asked.decide;
+    return asked?.decide;
   }
 
-  private readRule(name: string, asked: Asked | undefined): Decide | undefined {
+  private readRule(name: string, asked: Asked): Decide | undefined {
     const { rules } = this;
     const rule: unknown =
       typeof rules === 'function' || !Object.hasOwn(rules, name) ? undefined : Reflect.get(rules, name);
     if (typeof rules !== 'function' && (rule === undefined || rule === null)) return undefined;
-    if (asked === undefined) {
-      const problem = `\`toolApproval\` needs AI SDK 7. In version 6, set \`needsApproval\` on the tool ${name}`;
-      return () => Promise.reject(new CadreError('ConfigInvalid', problem));
-    }
     const { toolCall, messages, runtimeContext, toolsContext } = asked;
     const decide = async (): Promise<ApprovalStatus> => {
       const options = {

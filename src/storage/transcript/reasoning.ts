@@ -17,6 +17,8 @@ interface Message extends Holder {
 /** Gemini refuses a tool call without a signature. Its documentation names this one for calls of other models. */
 export const NO_SIGNATURE = 'skip_thought_signature_validator';
 
+const OF_ONE_PROVIDER: readonly string[] = ['reasoning', 'reasoning-file', 'custom', 'tool-result'];
+
 /** Returns the name without the model: `openai`, or `openrouter/anthropic`. */
 export function providerOf(model: string): string {
   return model.slice(0, model.lastIndexOf('/'));
@@ -25,7 +27,7 @@ export function providerOf(model: string): string {
 /** Returns the message without its reasoning, or nothing if it has no other content. */
 export function withoutReasoning<Given extends Message>(message: Given): Given[] {
   if (message.role !== 'assistant' || typeof message.content === 'string') return [message];
-  const content = message.content.filter(({ type }) => type !== 'reasoning').map(withoutDetails);
+  const content = message.content.filter(({ type }) => !type.startsWith('reasoning')).map(withoutDetails);
   return content.length === 0 ? [] : [withoutDetails({ ...message, content })];
 }
 
@@ -71,9 +73,7 @@ export function forProviderOf<Given extends Message>(model: string, messages: re
     const { role, content } = message;
     if (role !== 'assistant' || typeof content === 'string' || !content.some(isForeign)) return [message];
     const kept = content
-      .filter(
-        ({ type, providerExecuted }) => !providerExecuted && !['reasoning', 'tool-result'].includes(type),
-      )
+      .filter(({ type, providerExecuted }) => !providerExecuted && !OF_ONE_PROVIDER.includes(type))
       .map(({ providerOptions: _foreign, ...part }) =>
         part.type === 'tool-call' && provider === 'google'
           ? { ...part, providerOptions: { google: { thoughtSignature: NO_SIGNATURE } } }

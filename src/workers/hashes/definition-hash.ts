@@ -31,7 +31,7 @@ const TOOL_FIELDS = [
 
 /** Options of which only the names of the fields count. Their values are secret, or differ between processes. */
 const PRIVATE_OPTION =
-  /(?<!\.(?:tools|rights|mcp))\.(?:env|headers|authProvider|experimental_context|toolsContext|runtimeContext)(?:\.|$)/;
+  /(?<!\.(?:tools|rights|mcp))\.(?:env|headers|authProvider|toolsContext|runtimeContext)(?:\.|$)/;
 const SECRET_FIELD = /(?:api_?key|authorization|password|secret|token)$/i;
 /** Options that can hold a path of this machine, or a URL with credentials. */
 const LOCATION_OPTION = /\.(?:root|cwd|command|url|(?:args|programs)\.\d+)$/;

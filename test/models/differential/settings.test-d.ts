@@ -1,6 +1,6 @@
 // The compiler names each setting or tool field that the AI SDK has, and that `sdk-settings.ts` does not classify.
-import type * as V6 from 'ai';
-import type * as V7 from 'ai-7' with { 'resolution-mode': 'import' };
+import type * as V6 from 'ai-6';
+import type * as V7 from 'ai';
 import { modelAgent } from '../../../src';
 import type { AGENT_SETTINGS, TIMEOUTS, TOOL_FIELDS } from '../../../src/models/loop/sdk-settings';
 import type { MessageFunction } from '../../../src/models/prompts/prompt-functions';

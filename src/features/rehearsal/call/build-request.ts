@@ -88,9 +88,7 @@ function makeSettings(
       instructions: reason === undefined ? whole : withLastCallRule(whole, reason),
       activeTools: reason === undefined ? undefined : [],
       experimental_download: settings.experimental_download && refuseDownloads,
-      // AI SDK 7 has both names.
       telemetry: { isEnabled: false },
-      experimental_telemetry: { isEnabled: false },
     }),
     maxRetries: 0,
   };

@@ -143,7 +143,7 @@ function checkDefinition({ definition }: LocalAgent): void {
     if (settings.prepareCall !== undefined) throw new Unrehearsable('prepareCall');
     if (settings.prepareStep !== undefined) throw new Unrehearsable('prepareStep');
     if (letsProviderAct(settings)) throw new Unrehearsable('providerTool');
-    // AI SDK 7 decides in its loop which of these tools a call gets.
+    // The AI SDK decides in its loop which of these tools a call gets.
     const defersTools = Object.values(settings.tools ?? {}).some((tool) => Reflect.get(tool, 'deferLoading'));
     if (defersTools || Reflect.get(settings, 'experimental_toolCallers') !== undefined)
       throw new Unrehearsable(

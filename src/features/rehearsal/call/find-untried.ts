@@ -153,7 +153,7 @@ async function checkRights(
     Buffer.byteLength(withoutMarks(shown)) > (rights.maxResultBytes ?? Infinity) + NOTE_LENGTH
   )
     return `\`maxResultBytes\` of ${name} cuts the recorded result`;
-  // This setting of AI SDK 7 is a function of each call.
+  // This setting is a function of each call.
   if (Reflect.get(conversation.settings, 'toolApproval') !== undefined) return undefined;
   const own = listOwnRules(rights, typeof needsApproval === 'function' ? () => true : needsApproval);
   const { trust } = await step.readConversation(call.entry);
