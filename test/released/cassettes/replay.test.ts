@@ -7,6 +7,7 @@ import * as client from 'cadre/client';
 import * as testing from 'cadre/testing';
 import * as source from '../../../src';
 import * as sourceTesting from '../../../src/testing';
+import type { CassetteFile } from '../../../src/testing/cassette/exchange';
 import { replayScenario } from './play-scenario';
 import { RELEASES, listScenarios } from './scenarios';
 
@@ -29,6 +30,14 @@ function readCassettes(release: string): Record<string, string> {
 test('each file of a release is replayed', () => {
   const files = readdirSync(__dirname).filter((name) => /^[\w.]+\.json\.gz$/.test(name));
   expect(files.toSorted()).toEqual(RELEASES.map((release) => `${release}.json.gz`).toSorted());
+});
+
+// A cassette of the first format would match the most similar request, and so hide a changed one.
+test('the cassettes of 0.8.0 match only equal requests', () => {
+  const files = Object.values(readCassettes('8f14125f')).map((text) => JSON.parse(text) as CassetteFile);
+  expect(new Set(files.map(({ cassette }) => cassette))).toEqual(new Set([2]));
+  const exchanges = files.flatMap((file) => file.exchanges);
+  expect(exchanges.filter(({ supplied, upgraded }) => supplied === undefined || upgraded)).toEqual([]);
 });
 
 describe.each(RELEASES)('a cassette of %s', (release) => {

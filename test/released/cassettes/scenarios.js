@@ -2,6 +2,7 @@
 const { mkdirSync, readFileSync, symlinkSync, writeFileSync } = require('node:fs');
 const { join } = require('node:path');
 const { z } = require('zod');
+const { CONTENT_SCENARIOS } = require('./content-scenarios');
 const { CONVERSATION_SCENARIOS } = require('./conversation-scenarios');
 const { googleModel } = require('./google-model');
 const { RULE_SCENARIOS } = require('./rule-scenarios');
@@ -17,6 +18,7 @@ const RELEASES = [
   'bc352c14',
   '5615c2b3',
   'b54783c7',
+  '8f14125f',
 ];
 const MODELS = ['openai/gpt-5-mini', 'anthropic/claude-sonnet-4-6', 'compatible/local'];
 const WORKBOOK = join(__dirname, '../../features/batch/client/fixtures/orders.xlsx');
@@ -167,6 +169,7 @@ const SCENARIOS = {
   ...TEAM_SCENARIOS,
   ...CONVERSATION_SCENARIOS,
   ...RULE_SCENARIOS,
+  ...CONTENT_SCENARIOS,
 };
 
 /** Returns the scenarios of a release, once per model. */
