@@ -16,9 +16,9 @@ interface Recording {
 
 /** Versions of the AI SDK in the user's program. `except` matches the scenarios that cannot run. */
 const VERSIONS: { recorded: 6 | 7; running: 6 | 7; except?: RegExp }[] = [
-  { recorded: 6, running: 6 },
+  { recorded: 6, running: 6, except: /^ToolLoopAgent/ },
   { recorded: 7, running: 7 },
-  // { recorded: 6, running: 7 },
+  { recorded: 6, running: 7 },
 ];
 
 const RECORDINGS = JSON.parse(
