@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { type Agent, ApplicationFailure, defineAgent } from 'cadre';
-import { DatabaseSync as Database } from 'node:sqlite';
 import { z } from 'zod';
 import { edition, embedded } from './desk';
 
@@ -43,7 +43,7 @@ export function analysisAgent(desk: string): Agent<Input, Weighed> {
  * Adds the rows of an action. Repeated calls do not create duplicates, and calls after the action was undone
  * fail.
  */
-function addRows(database: Database.Database, article: string, { findings }: Weighed, action: string): void {
+function addRows(database: DatabaseSync, article: string, { findings }: Weighed, action: string): void {
   if (database.prepare('SELECT 1 FROM undone WHERE action = ?').get(action) !== undefined) {
     throw ApplicationFailure.nonRetryable(`The action ${action} was undone`, 'FindingsUndone');
   }
@@ -53,7 +53,7 @@ function addRows(database: Database.Database, article: string, { findings }: Wei
   }
 }
 
-function removeRows(database: Database.Database, action: string): void {
+function removeRows(database: DatabaseSync, action: string): void {
   database.prepare('DELETE FROM findings WHERE action = ?').run(action);
   database.prepare('INSERT OR IGNORE INTO undone VALUES (?)').run(action);
 }
@@ -62,13 +62,12 @@ function removeRows(database: Database.Database, action: string): void {
  * Runs `work` in a transaction. If another process is writing, it fails after 50 ms and the step is retried,
  * since waiting would block the worker.
  */
-function inDatabase(desk: string, work: (database: Database.Database) => void): void {
+function inDatabase(desk: string, work: (database: DatabaseSync) => void): void {
   mkdirSync(desk, { recursive: true });
-  const database = new Database(join(desk, 'findings.db'), { timeout: 50 });
-  try {
-    database.exec(TABLES);
-    database.transaction(() => work(database)).immediate();
-  } finally {
-    database.close();
-  }
+  // If `work` throws, closing the database rolls the transaction back.
+  using database = new DatabaseSync(join(desk, 'findings.db'), { timeout: 50 });
+  database.exec(TABLES);
+  database.exec('BEGIN IMMEDIATE');
+  work(database);
+  database.exec('COMMIT');
 }

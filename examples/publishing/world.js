@@ -3,7 +3,7 @@
 const { createHash } = require('node:crypto');
 const { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } = require('node:fs');
 const { dirname, join } = require('node:path');
-const Database = require('libsql');
+const { DatabaseSync } = require('node:sqlite');
 
 /** Returns a snapshot as three lists of strings, which can be compared. */
 async function lookAt({ desk, url }) {
@@ -25,7 +25,7 @@ function filesOf(desk) {
 
 function rowsOf(file) {
   if (!existsSync(file)) return [];
-  const database = new Database(file, { timeout: 5000 });
+  const database = new DatabaseSync(file, { timeout: 5000 });
   const rows = database.prepare('SELECT article, text, source FROM findings ORDER BY rowid').all();
   database.close();
   return rows;
@@ -52,7 +52,7 @@ async function publishByHand({ desk, url }) {
     mkdirSync(dirname(join(desk, file)), { recursive: true });
     writeFileSync(join(desk, file), content);
   }
-  const database = new Database(join(desk, 'findings.db'));
+  const database = new DatabaseSync(join(desk, 'findings.db'));
   database.exec(
     'CREATE TABLE findings (article TEXT, text TEXT, source TEXT, action TEXT, number INTEGER, PRIMARY KEY (action, number))',
   );

@@ -19,7 +19,7 @@ const TASK = 'article-1';
  * project imports, so `zod` here is a second copy.
  */
 const UNNEEDED =
-  /node_modules\/(ai|@ai-sdk|@opentelemetry|@swc|@temporalio\/worker|esbuild|libsql|papaparse|pg|string-width|yaml|zod)\//;
+  /node_modules\/(ai|@ai-sdk|@opentelemetry|@swc|@temporalio\/worker|esbuild|papaparse|pg|string-width|yaml|zod)\//;
 /** Loaded only by a call of `client.batch`. */
 const BATCH_MODULE = 'dist/features/batch/client/given-rows.js';
 
@@ -134,7 +134,6 @@ test('a bundle contains the deferred modules', async () => {
     outfile,
     bundle: true,
     platform: 'node',
-    external: ['libsql'],
     logLevel: 'silent',
   });
   expect(await runNode(outfile)).toBe('[]\n');

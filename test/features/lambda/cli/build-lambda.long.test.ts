@@ -14,7 +14,7 @@ const OTHER_ARCH = process.arch === 'x64' ? 'arm64' : 'x64';
 const onLinux = process.platform === 'linux' ? describe : describe.skip;
 
 function build(source: string, ...args: readonly string[]): ReturnType<Cli['run']> {
-  folder.install('libsql');
+  folder.install('unrs-resolver');
   folder.write('lambda.js', `${source}; exports.handler = require('cadre/lambda').lambdaWorker();`);
   return new Cli(folder, {}).run([
     'build',
@@ -44,7 +44,7 @@ onLinux('on Linux', () => {
     writePackage('shared', 'v1');
     writePackage('second/node_modules/shared', 'v2');
     folder.write('data.txt', 'included');
-    const query = `new (require('libsql'))(':memory:').prepare('select 42 as n').get().n`;
+    const query = `require('unrs-resolver').sync(__dirname, './data.txt').path.endsWith('data.txt')`;
     const built = await build(
       `console.log(require('first'), require('second'), ${READ}, String(${query}))`,
       '--include',
@@ -54,7 +54,7 @@ onLinux('on Linux', () => {
     rmSync(join(folder.path, 'node_modules'), { recursive: true });
     const options = { cwd: folder.path, env: { ...process.env, [LOCAL_FUNCTIONS]: '1' } };
     expect(execFileSync(process.execPath, ['out/index.js'], options).toString()).toBe(
-      'a v1 b v2 included 42\n',
+      'a v1 b v2 included true\n',
     );
   });
 });
@@ -76,7 +76,7 @@ test('a function for another processor has only its native code, and a local mod
 });
 
 test('a native addon that is not installed for the processor is rejected', async () => {
-  const { code, stdout } = await build(`require('libsql')`, '--arch', OTHER_ARCH);
+  const { code, stdout } = await build(`require('unrs-resolver')`, '--arch', OTHER_ARCH);
   expect(stdout).toContain(`Expected native code for linux on ${OTHER_ARCH}`);
   expect(code).toBe(2);
 });
