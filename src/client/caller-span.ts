@@ -1,10 +1,9 @@
 import { type SpanReference, readSpanReference } from '../core/tracing/task-trace';
-import { isRegistered, otelApi } from '../util/otel-api';
+import { readActiveSpan } from '../util/otel-api';
 
 /** Returns the active span of the caller, which becomes the parent of the task that it starts. */
 export function callerSpan(): SpanReference | undefined {
-  if (!isRegistered('context')) return undefined;
-  const span = otelApi().trace.getActiveSpan()?.spanContext();
+  const span = readActiveSpan();
   if (span === undefined) return undefined;
   const { traceId, spanId, traceFlags, traceState } = span;
   return readSpanReference({

@@ -1,7 +1,16 @@
-/** Loads OpenTelemetry's API on first use, so that processes without tracing never load it. */
+/**
+ * Loads OpenTelemetry's API on first use, so that processes without tracing never load it.
+ *
+ * An application may have its own copy of the API. A copy ignores everything that an older one has registered, and
+ * cannot register next to another version. So Cadre reads the provider and the context from the shared registry.
+ */
 import type * as Api from '@opentelemetry/api';
 
-/** The global object in which all copies of the API find the registered provider and context manager. */
+interface Registry {
+  trace?: Api.TracerProvider;
+  context?: Api.ContextManager;
+}
+
 const REGISTRY = Symbol.for('opentelemetry.js.api.1');
 
 let loaded: typeof Api | undefined;
@@ -10,7 +19,22 @@ export function otelApi(): typeof Api {
   return (loaded ??= require('@opentelemetry/api') as typeof Api);
 }
 
-/** True if this process has a global tracer provider (`trace`) or context manager (`context`). */
-export function isRegistered(part: 'trace' | 'context'): boolean {
-  return (globalThis as { [REGISTRY]?: Record<string, unknown> })[REGISTRY]?.[part] !== undefined;
+/** Returns the global object that all copies of the API share. The first registration creates it. */
+export function findRegistry(): Registry | undefined {
+  return (globalThis as { [REGISTRY]?: Registry })[REGISTRY];
+}
+
+export function readActiveContext(): Api.Context {
+  return findRegistry()?.context?.active() ?? otelApi().ROOT_CONTEXT;
+}
+
+export function runInContext<Result>(context: Api.Context, work: () => Result): Result {
+  const manager = findRegistry()?.context;
+  return manager === undefined ? work() : manager.with(context, work);
+}
+
+/** Does not load the API if the process has no context manager. */
+export function readActiveSpan(): Api.SpanContext | undefined {
+  const context = findRegistry()?.context?.active();
+  return context && otelApi().trace.getSpanContext(context);
 }

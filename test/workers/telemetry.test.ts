@@ -1,3 +1,4 @@
+import type { Span } from '@opentelemetry/api';
 import { type MetricMeter, noopMetricMeter } from '@temporalio/common';
 import type { LogEntry } from '@temporalio/worker';
 import { LABEL_VALUES_MAXIMUM, Metrics } from '../../src/activities/telemetry/metrics';
@@ -5,6 +6,8 @@ import { readSpanReference, readTraceparent } from '../../src/core/tracing/task-
 import { CadreError } from '../../src/core/errors/failures';
 import { logLine } from '../../src/workers/telemetry/log-line';
 import { metricsAddress } from '../../src/workers/telemetry/metrics-address';
+import { createSampler, readQueueOptions, readSpanLimits } from '../../src/workers/telemetry/sdk-options';
+import { exportingProvider } from '../../src/workers/telemetry/trace-export';
 import { capturesContent, exporterKind, rootRatio } from '../../src/workers/telemetry/trace-settings';
 
 const ENDPOINT = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:4318' };
@@ -49,6 +52,61 @@ test('content and sampling follow their variables', () => {
   const ratio = (arg: string): number =>
     rootRatio({ OTEL_TRACES_SAMPLER: 'parentbased_traceidratio', OTEL_TRACES_SAMPLER_ARG: arg });
   expect(['0.25', '0', '', 'half', '2'].map(ratio)).toEqual([0.25, 0, 1, 1, 1]);
+});
+
+test.each([
+  [undefined, 'ParentBased{root=AlwaysOnSampler,'],
+  ['jaeger_remote', 'ParentBased{root=AlwaysOnSampler,'],
+  ['always_on', 'AlwaysOnSampler'],
+  ['always_off', 'AlwaysOffSampler'],
+  ['traceidratio', 'TraceIdRatioBased{0.25}'],
+  ['parentbased_always_off', 'ParentBased{root=AlwaysOffSampler,'],
+  ['parentbased_traceidratio', 'ParentBased{root=TraceIdRatioBased{0.25},'],
+])('OTEL_TRACES_SAMPLER=%s selects %s', (name, description) => {
+  const sampler = createSampler({ OTEL_TRACES_SAMPLER: name, OTEL_TRACES_SAMPLER_ARG: '0.25' });
+  expect(sampler.toString().slice(0, description.length)).toBe(description);
+});
+
+test('the queue and the limits follow their variables, and ignore invalid values', () => {
+  expect(readQueueOptions({ OTEL_BSP_MAX_QUEUE_SIZE: 'many', OTEL_BSP_SCHEDULE_DELAY: '' })).toEqual({
+    maxQueueSize: 32_768,
+  });
+  expect(
+    readQueueOptions({
+      OTEL_BSP_MAX_QUEUE_SIZE: '4',
+      OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '3',
+      OTEL_BSP_SCHEDULE_DELAY: '0',
+      OTEL_BSP_EXPORT_TIMEOUT: '1',
+    }),
+  ).toEqual({ maxQueueSize: 4, maxExportBatchSize: 3, scheduledDelayMillis: 0, exportTimeoutMillis: 1 });
+  expect(
+    readSpanLimits({
+      OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT: '10',
+      OTEL_ATTRIBUTE_COUNT_LIMIT: '2',
+      OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT: '3',
+    }),
+  ).toEqual({ attributeValueLengthLimit: 10, attributeCountLimit: 3 });
+});
+
+test("Cadre's provider applies the variables", () => {
+  const startSpan = (env: Record<string, string>): unknown => {
+    jest.replaceProperty(process, 'env', env);
+    return exportingProvider('console', jest.fn())
+      .getTracer('test')
+      .startSpan('span', { attributes: { text: 'long' } });
+  };
+  expect(startSpan({})).toMatchObject({ resource: { attributes: { 'service.name': 'cadre' } } });
+  expect(
+    startSpan({
+      OTEL_SERVICE_NAME: 'shop',
+      OTEL_RESOURCE_ATTRIBUTES: 'region=north',
+      OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT: '2',
+    }),
+  ).toMatchObject({
+    attributes: { text: 'lo' },
+    resource: { attributes: { 'service.name': 'shop', region: 'north' } },
+  });
+  expect((startSpan({ OTEL_TRACES_SAMPLER: 'always_off' }) as Span).isRecording()).toBe(false);
 });
 
 test('an address is a port with an optional host', () => {

@@ -23,7 +23,7 @@ import {
   readTaskTrace,
   spanOfTask,
 } from '../../core/tracing/task-trace';
-import { otelApi } from '../../util/otel-api';
+import { otelApi, readActiveSpan, runInContext } from '../../util/otel-api';
 import { OUTAGES } from '../../util/outage-log';
 import { logAttempts } from './log-attempts';
 import { startTracing } from './tracing';
@@ -87,15 +87,14 @@ const inTaskTrace: ActivityInterceptorsFactory = ({ info }) => {
         if (telemetry.tracing === undefined) return run();
         // The header is absent if a worker without telemetry has scheduled the activity.
         parent = trace ?? (envelope && spanOfTask(envelope.root, undefined));
-        const { context, ROOT_CONTEXT } = otelApi();
-        return context.with(parent === undefined ? ROOT_CONTEXT : contextOf(parent), run);
+        return runInContext(parent === undefined ? otelApi().ROOT_CONTEXT : contextOf(parent), run);
       },
     },
     outbound: {
       getLogAttributes(input, next) {
         const current = observedWork.getStore();
         const { task, step, agent } = current ?? scope;
-        const active = current && telemetry.tracing && otelApi().trace.getActiveSpan()?.spanContext();
+        const active = current && telemetry.tracing && readActiveSpan();
         const { traceId, spanId } = active ?? parent ?? {};
         return next({ ...input, ...omitUndefined({ task, step, agent, traceId, spanId }) });
       },

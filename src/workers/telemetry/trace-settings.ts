@@ -1,7 +1,7 @@
-/** Reads OpenTelemetry's standard environment variables. The SDK reads endpoints, headers and limits itself. */
+/** Reads OpenTelemetry's standard environment variables. The exporters read endpoints and headers themselves. */
 export type ExporterKind = 'http/protobuf' | 'http/json' | 'console';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Returns the exporter that the environment asks for. Calls `warn` and returns undefined if Cadre lacks it. */
 export function exporterKind(env: Environment, warn: (message: string) => void): ExporterKind | undefined {
@@ -28,10 +28,18 @@ export function capturesContent(env: Environment): boolean {
 
 /** Returns the share of new traces that a sampler takes which otherwise follows the parent span. */
 export function rootRatio(env: Environment): number {
-  const sampler = word(env, 'OTEL_TRACES_SAMPLER');
-  if (sampler === 'parentbased_always_off') return 0;
-  const ratio = sampler === 'parentbased_traceidratio' ? Number(word(env, 'OTEL_TRACES_SAMPLER_ARG')) : 1;
-  return ratio >= 0 && ratio <= 1 ? ratio : 1;
+  const { followsParent, ratio } = readSampling(env);
+  return followsParent ? ratio : 1;
+}
+
+/** `ratio` applies to all spans, or with `followsParent` to those without a parent. An unknown sampler is the default. */
+export function readSampling(env: Environment): { readonly followsParent: boolean; readonly ratio: number } {
+  const sampler = word(env, 'OTEL_TRACES_SAMPLER') ?? '';
+  const followsParent = !['always_on', 'always_off', 'traceidratio'].includes(sampler);
+  const root = sampler.replace(/^parentbased_/, '');
+  if (root === 'always_off') return { followsParent, ratio: 0 };
+  const ratio = root === 'traceidratio' ? Number(word(env, 'OTEL_TRACES_SAMPLER_ARG')) : 1;
+  return { followsParent, ratio: ratio >= 0 && ratio <= 1 ? ratio : 1 };
 }
 
 function word(env: Environment, name: string): string | undefined {

@@ -2,7 +2,8 @@
 import type * as hooks from '@opentelemetry/context-async-hooks';
 import { Runtime } from '@temporalio/worker';
 import { telemetry } from '../../activities/telemetry/telemetry';
-import { isRegistered, otelApi } from '../../util/otel-api';
+import { findRegistry } from '../../util/otel-api';
+import { followContext, registerContextManager, registerProvider } from './otel-registry';
 import type * as traceExport from './trace-export';
 import { capturesContent, exporterKind, rootRatio } from './trace-settings';
 import { LATE, within } from '../../util/waiting';
@@ -13,14 +14,14 @@ let hasReadEnvironment = false;
 /** Does nothing if tracing is already on, or if nothing asks for it. */
 export function startTracing(): void {
   if (provider !== undefined) return;
-  provider = isRegistered('trace') ? registeredProvider() : providerOfEnvironment();
+  provider = registeredProvider() ?? providerOfEnvironment();
   if (provider === undefined) return;
-  if (!isRegistered('context')) {
+  if (findRegistry()?.context === undefined) {
     const { AsyncLocalStorageContextManager } = require('@opentelemetry/context-async-hooks') as typeof hooks;
-    otelApi().context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+    registerContextManager(new AsyncLocalStorageContextManager().enable());
   }
   telemetry.tracing = {
-    tracer: provider.getTracer('cadre'),
+    tracer: followContext(provider.getTracer('cadre')),
     capturesContent: capturesContent(process.env),
     ratio: rootRatio(process.env),
   };
@@ -35,10 +36,10 @@ export async function flushTraces(limit: number): Promise<void> {
 }
 
 /** The API wraps the registered provider in a proxy that cannot flush. */
-function registeredProvider(): traceExport.FlushingProvider {
-  const proxy: traceExport.FlushingProvider & { getDelegate?(): traceExport.FlushingProvider } =
-    otelApi().trace.getTracerProvider();
-  return proxy.getDelegate?.() ?? proxy;
+function registeredProvider(): traceExport.FlushingProvider | undefined {
+  const proxy: (traceExport.FlushingProvider & { getDelegate?(): traceExport.FlushingProvider }) | undefined =
+    findRegistry()?.trace;
+  return proxy?.getDelegate?.() ?? proxy;
 }
 
 function providerOfEnvironment(): traceExport.FlushingProvider | undefined {
@@ -47,7 +48,7 @@ function providerOfEnvironment(): traceExport.FlushingProvider | undefined {
   if (kind === undefined) return undefined;
   const made = (require('./trace-export') as typeof traceExport).exportingProvider(kind, warn);
   // Spans that agents and libraries start then go to the same exporter.
-  otelApi().trace.setGlobalTracerProvider(made);
+  registerProvider(made);
   return made;
 }
 

@@ -1,9 +1,5 @@
 // Captured content must be valid JSON of any size, and use the names of the GenAI conventions.
-import {
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace-base';
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import { z } from 'zod';
 import { telemetry } from '../../../src/activities/telemetry/telemetry';
 import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
@@ -15,7 +11,7 @@ const model = modelOfFile();
 const exporter = new InMemorySpanExporter();
 
 beforeAll(() => {
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   telemetry.tracing = { tracer: provider.getTracer('test'), capturesContent: true, ratio: 1 };
 });
 beforeEach(() => exporter.reset());

@@ -32,13 +32,13 @@ exports.twice = async (left) => {
 const APPLICATION = `
 const from = (name) => require(require.resolve(name, { paths: [${JSON.stringify(ROOT)}] }));
 const { trace } = from('@opentelemetry/api');
-const { BasicTracerProvider, BatchSpanProcessor } = from('@opentelemetry/sdk-trace-base');
+const { TracerProvider, BatchSpanProcessor } = from('@opentelemetry/sdk-trace');
 const { OTLPTraceExporter } = from('@opentelemetry/exporter-trace-otlp-http');
 const { NativeConnection } = from('@temporalio/worker');
 const { CadreWorker, installTelemetry, openArtifacts } = require('cadre/worker');
 const { agents, tasks } = require('./cadre.config');
 const exporter = new OTLPTraceExporter({ url: process.env.OWN_URL });
-trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [new BatchSpanProcessor(exporter, { scheduledDelayMillis: 3600000 })] }));
+trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new BatchSpanProcessor({ exporter, scheduledDelayMillis: 3600000 })] }));
 (async () => {
   if (process.env.INSTALLS) await installTelemetry();
   const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
