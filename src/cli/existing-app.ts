@@ -29,6 +29,10 @@ export function findApp(folder: string): Manifest | undefined {
   return isApp ? manifest : undefined;
 }
 
+export function usesJest({ dependencies, devDependencies }: Manifest): boolean {
+  return 'jest' in { ...dependencies, ...devDependencies };
+}
+
 /** The first configuration of an existing app. It keeps the default name of the team, which clients also use. */
 export const APP_CONFIG = `import { defineTeam, modelAgent } from 'cadre';
 

@@ -4,6 +4,7 @@
  * file too, so it must not import Node's built-ins.
  */
 import { builtFunction } from './built-function';
+import { explainJestFailure } from './jest-flag';
 
 type Load = () => object;
 
@@ -28,7 +29,7 @@ let lastFailure: unknown;
 
 /** Returns a placeholder for a module's exports. Reading any property of it loads the module. */
 export function deferImport(load: Load): object {
-  if (!isDeferring) return load();
+  if (!isDeferring) return loadAtOnce(load);
   pending.add(load);
   return new Proxy({}, { get: (_placeholder, name) => Reflect.get(loadNow(load), name) as unknown });
 }
@@ -45,6 +46,14 @@ export function loadDeferredImports(): void {
 /** Returns true if `error` was thrown while a deferred module was loading. */
 export function isImportFailure(error: unknown): boolean {
   return error !== undefined && error === lastFailure;
+}
+
+function loadAtOnce(load: Load): object {
+  try {
+    return load();
+  } catch (error) {
+    throw explainJestFailure(error);
+  }
 }
 
 function loadNow(load: Load): object {

@@ -61,6 +61,15 @@ test('in an existing app, cadre init writes only the configuration and AGENTS.md
   expect(notes).toContain('The trust rule');
 });
 
+test('a new project and an app with Jest get the line that Jest needs', async () => {
+  const line = 'node-options=--experimental-vm-modules\n';
+  folder.write('tested/package.json', '{ "devDependencies": { "jest": "30" } }');
+  folder.write('tested/.npmrc', 'fund=false');
+  for (const name of ['new', 'tested'])
+    expect((await cli.json(['init', name]))['written']).toContain('.npmrc');
+  expect([read('new', '.npmrc'), read('tested', '.npmrc')]).toEqual([line, `fund=false\n${line}`]);
+});
+
 test('cadre init keeps the AGENTS.md and the JavaScript configuration of an app', async () => {
   folder.write('blog/package.json', '{}');
   for (const file of ['server.js', 'AGENTS.md', 'cadre.config.mjs']) folder.write(`blog/${file}`, 'mine');

@@ -20,6 +20,8 @@ const FOLDER = join(ROOT, '.cache', 'programs');
 const PATIENCE = 180_000;
 /** A line that `cadre run` prints if a step takes long. */
 const STILL_RUNNING = /^DURATION task running: /;
+/** Applies the `node-options` of a page's `.npmrc`, as `npx` does. */
+const READ_NPMRC = `[ -f .npmrc ] && export NODE_OPTIONS="$(sed -n 's/^node-options=//p' .npmrc)"`;
 
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?Z?)?|\b\d\d:\d\d:\d\d(?:\.\d+)?/g, 'TIME'],
@@ -134,7 +136,7 @@ function writeCommands(project: string): string {
   const programs = { cadre: CLI, tsx: join(installed, 'jiti'), jest: join(installed, 'jest') };
   for (const [name, program] of Object.entries(programs)) {
     const file = join(project, '.bin', name);
-    writeFile(file, `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`);
+    writeFile(file, `#!/bin/sh\n${READ_NPMRC}\nexec "${process.execPath}" "${program}" "$@"\n`);
     chmodSync(file, 0o755);
   }
   return join(project, '.bin');
