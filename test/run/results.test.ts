@@ -133,12 +133,18 @@ describe('a warning', () => {
     ['new Date()', () => new Date()],
     ['Date()', () => Date()],
     ['Date.now()', () => Date.now()],
+    ['Temporal.Now.instant()', () => Temporal.Now.instant()],
+    ['Temporal.Now.zonedDateTimeISO()', () => Temporal.Now.zonedDateTimeISO()],
+    ['Temporal.Now.plainDateTimeISO()', () => Temporal.Now.plainDateTimeISO()],
+    ['Temporal.Now.plainDateISO()', () => Temporal.Now.plainDateISO('UTC')],
+    ['Temporal.Now.plainTimeISO()', () => Temporal.Now.plainTimeISO()],
     ['Math.random()', () => Math.random()],
+    ['crypto.getRandomValues()', () => crypto.getRandomValues(new Uint8Array(1))],
     ['performance.now()', () => performance.now()],
     ['crypto.randomUUID()', () => crypto.randomUUID()],
     ['Date.now()', runInThisContext('() => Date.now()') as () => number],
   ])('names %s in `run` once', async (expression, read) => {
-    const originals = () => [Date, Date.now, Date.prototype.constructor, Math.random];
+    const originals = () => [Date, Date.now, Date.prototype.constructor, Math.random, Temporal.Now.instant];
     const before = originals();
     await execute(
       ({ call }) =>

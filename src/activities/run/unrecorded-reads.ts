@@ -15,10 +15,16 @@ type Callable = (...given: unknown[]) => unknown;
 /** Jest gives tests their own global object, but configuration files are loaded with that of Node. */
 export const GLOBALS = new Set([globalThis, runInThisContext('globalThis') as typeof globalThis]);
 
+/** The global objects with methods that return changing values, by their path. */
 const METHODS = [
-  ['performance', 'now', 'now'],
-  ['Math', 'random', 'random'],
-  ['crypto', 'randomUUID', 'random'],
+  [
+    'Temporal.Now',
+    ['instant', 'zonedDateTimeISO', 'plainDateTimeISO', 'plainDateISO', 'plainTimeISO'],
+    'now',
+  ],
+  ['performance', ['now'], 'now'],
+  ['Math', ['random'], 'random'],
+  ['crypto', ['randomUUID', 'getRandomValues'], 'random'],
 ] as const;
 
 const warned = new Set<string>();
@@ -47,9 +53,10 @@ export function watchUnrecordedReads(onRead: (read: UnrecordedRead) => void): ()
     },
   });
   for (const scope of GLOBALS) {
-    for (const [name, method, instead] of METHODS) {
-      const owner = Reflect.get(scope, name) as object | undefined;
-      if (owner !== undefined && method in owner) watch(owner, method, calls(`${name}.${method}()`, instead));
+    for (const [path, methods, instead] of METHODS) {
+      const owner = findGlobal(scope, path) ?? {};
+      for (const method of methods)
+        if (method in owner) watch(owner, method, calls(`${path}.${method}()`, instead));
     }
     watch(scope, 'Date', {
       ...calls('Date()', 'now'),
@@ -73,6 +80,15 @@ export function watchUnrecordedReads(onRead: (read: UnrecordedRead) => void): ()
     isWatching = false;
     for (const restore of restores) restore();
   };
+}
+
+function findGlobal(scope: object, path: string): object | undefined {
+  return path
+    .split('.')
+    .reduce<object | undefined>(
+      (owner, name) => owner && (Reflect.get(owner, name) as object | undefined),
+      scope,
+    );
 }
 
 /** Returns a clause such as "reads `Date.now()` at tasks.ts:12". */

@@ -1,5 +1,5 @@
 /**
- * Moves `Date` forward for the function `run` of a restarted task. A replay in a test follows within
+ * Moves `Date` and `Temporal.Now` forward for the function `run` of a restarted task. A replay in a test follows within
  * milliseconds, so a function that reads the clock would otherwise often make the same calls.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -14,7 +14,8 @@ let restores: readonly (() => void)[] = [];
 
 /** Runs `work` with the later date. Other code that runs meanwhile gets the real one. */
 export async function withLaterDate<Result>(work: () => Promise<Result>): Promise<Result> {
-  if ((users += 1) === 1) restores = [...GLOBALS].map(replaceDate);
+  if ((users += 1) === 1)
+    restores = [...GLOBALS].flatMap((scope) => [replaceDate(scope), replaceTemporalNow(scope)]);
   try {
     return await isLater.run(true, work);
   } finally {
@@ -26,6 +27,24 @@ function replaceDate(scope: typeof globalThis): () => void {
   const { Date: real } = scope;
   scope.Date = shifted(real);
   return () => void (scope.Date = real);
+}
+
+function replaceTemporalNow({ Temporal: temporal }: typeof globalThis): () => void {
+  const { Now: real } = temporal;
+  const instant = (): Temporal.Instant =>
+    real.instant().add({ milliseconds: isLater.getStore() ? SHIFT : 0 });
+  const zoned = (zone: Temporal.TimeZoneLike = real.timeZoneId()): Temporal.ZonedDateTime =>
+    instant().toZonedDateTimeISO(zone);
+  const later: typeof real = {
+    timeZoneId: real.timeZoneId,
+    instant,
+    zonedDateTimeISO: zoned,
+    plainDateTimeISO: (zone) => zoned(zone).toPlainDateTime(),
+    plainDateISO: (zone) => zoned(zone).toPlainDate(),
+    plainTimeISO: (zone) => zoned(zone).toPlainTime(),
+  };
+  Reflect.set(temporal, 'Now', later);
+  return () => void Reflect.set(temporal, 'Now', real);
 }
 
 function shifted(real: DateConstructor): DateConstructor {

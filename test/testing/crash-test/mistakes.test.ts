@@ -96,18 +96,20 @@ describe.each(['run', 'plan'] as const)('a task with %s', (form) => {
 test.each([
   ['Date.now()', () => Date.now()],
   ['the year', () => new Date().getFullYear()],
+  ['the year of Temporal.Now', () => Temporal.Now.plainDateISO().year],
   // Configuration files are loaded outside of Jest's sandbox.
   ["the year of Node's global object", runInThisContext('() => new Date().getFullYear()') as () => number],
   ['Math.random()', () => Math.random()],
 ])('a `run` that reads %s fails at the first crash', async (_name, clock) => {
-  const realDate = Date;
+  const clocks = [Date, Temporal.Now];
   const config = trip('run', bank, { clock });
   await expect(crashTest('trip', 'Oslo', { config, check: () => true })).rejects.toMatchObject({
     schedule: 'crash@pay/act:before',
     description: expect.stringContaining('does not repeat its call "pay"'),
     fix: expect.stringContaining('`now()`'),
   });
-  expect(Date).toBe(realDate);
+  expect(Date).toBe(clocks[0]);
+  expect(Temporal.Now).toBe(clocks[1]);
 });
 
 test('an effect in `run` is not blamed on a step', async () => {
