@@ -102,34 +102,24 @@ function matchesField(field: string, value: number, lowest: number, names: reado
 }
 
 function listClockChanges(timeZone: string, now: number, days: number): ClockChange[] {
-  const offsetAt = makeOffsetReader(timeZone);
   const changes: ClockChange[] = [];
-  const start = now - (now % MINUTE);
-  for (let day = start; day < start + days * DAY; day += DAY) {
-    const offset = offsetAt(day);
-    if (offsetAt(day + DAY) === offset) continue;
-    let [early, late] = [day, day + DAY];
-    while (late - early > MINUTE) {
-      const middle = early + Math.floor((late - early) / MINUTE / 2) * MINUTE;
-      if (offsetAt(middle) === offset) early = middle;
-      else late = middle;
-    }
-    changes.push({ before: late + offset, after: late + offsetAt(late) });
+  let time = toZonedTime(now, timeZone);
+  while (time !== undefined) {
+    const next = time.getTimeZoneTransition('next');
+    if (next === null || next.epochMilliseconds > now + days * DAY) break;
+    const at = next.epochMilliseconds;
+    changes.push({ before: at + time.offsetNanoseconds / 1e6, after: at + next.offsetNanoseconds / 1e6 });
+    time = next;
   }
   return changes;
 }
 
-/** Returns a function that gives the zone's offset from UTC in ms. */
-function makeOffsetReader(timeZone: string): (time: number) => number {
-  let format: Intl.DateTimeFormat;
+function toZonedTime(time: number, timeZone: string): Temporal.ZonedDateTime | undefined {
+  const instant = Temporal.Instant.fromEpochMilliseconds(time);
   try {
-    format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+    return instant.toZonedDateTimeISO(timeZone);
   } catch {
-    // An edit with Temporal's own tools can set a zone that this runtime does not know.
-    return () => 0;
+    // An edit with the Temporal server's own tools can set a zone that this runtime does not know.
+    return undefined;
   }
-  return (time) => {
-    const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d+):(\d+)/.exec(format.format(time)) ?? [];
-    return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * MINUTE;
-  };
 }

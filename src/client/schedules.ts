@@ -17,14 +17,13 @@ import {
   validName,
 } from '../core/naming/names';
 import { omitUndefined } from '../core/values/omit-undefined';
-import {
-  type DeclaredSchedule,
-  type SchedulableTask,
-  type ScheduleChange,
-  type ScheduleStatus,
-  refuseUnsafeHour,
-  scheduleWarning,
+import type {
+  DeclaredSchedule,
+  SchedulableTask,
+  ScheduleChange,
+  ScheduleStatus,
 } from '../core/time/schedule';
+import { refuseUnsafeHour, scheduleWarning } from './schedule-problems';
 import { type TaskInput, makeGoal, parseTaskInput } from '../core/task/input';
 import { labelsOfStart, startLabelsMemo } from '../core/task/labels';
 import { hasAttentionAttribute } from './task/attention-attribute';

@@ -1,4 +1,4 @@
-import { refuseUnsafeHour, scheduleWarning } from '../../src/core/time/schedule';
+import { refuseUnsafeHour, scheduleWarning } from '../../src/client/schedule-problems';
 
 const NOW = Date.UTC(2025, 0, 10);
 const warn = (cron: string, timeZone: string): string | undefined =>

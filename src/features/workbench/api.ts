@@ -122,7 +122,7 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
     readonly tasks: number;
   }): Promise<readonly (AccountStatus & { readonly thread?: ThreadName })[]>;
   cost(request: { readonly by: CostKey }): Promise<ShownCost>;
-  schedules(): Promise<readonly ScheduleStatus[]>;
+  schedules(): Promise<readonly (ScheduleStatus & { readonly warning: string | undefined })[]>;
   pauseSchedule(request: { readonly task: string; readonly paused: boolean }): Promise<ScheduleStatus>;
   agents(): Promise<readonly AgentStatus[]>;
   knowledge(): Promise<KnowledgeReport>;

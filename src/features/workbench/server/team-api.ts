@@ -10,6 +10,7 @@ import { retryBatch } from '../../batch/client/retry-batch';
 import { listBlockingTasks } from '../../queue/client/holders';
 import { TemporalBreakers } from '../../../client/breaker/breakers';
 import { TemporalBudgets } from '../../../client/budget/budgets';
+import { scheduleWarning } from '../../../client/schedule-problems';
 import type { CadreClient, StartOptions } from '../../../assembly/cadre-client';
 import { readEvaluation } from '../../evaluation/client/read-evaluation';
 import { readLeader } from '../../../client/election/leader';
@@ -156,9 +157,10 @@ export class TeamApi implements PageApi {
     this.client.schedules[paused ? 'pause' : 'resume'](task);
 
   /** A page that was started outside the project has no tasks to compare with. */
-  schedules(): ReturnType<PageApi['schedules']> {
+  async schedules(): ReturnType<PageApi['schedules']> {
     const { tasks } = this.options;
-    return this.client.schedules.list(tasks.length === 0 ? undefined : tasks);
+    const schedules = await this.client.schedules.list(tasks.length === 0 ? undefined : tasks);
+    return schedules.map((status) => ({ ...status, warning: scheduleWarning(status, Date.now()) }));
   }
 
   async knowledge(): Promise<KnowledgeReport> {

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { type ScheduleStatus, scheduleWarning } from '../../../../core/time/schedule';
+import type { ScheduleStatus } from '../../../../core/time/schedule';
 import { call, change } from '../data/call';
 import { localTime } from '../data/local-time';
 import { taskPath } from '../data/route';
@@ -29,8 +29,7 @@ export function Schedules(): JSX.Element {
       {error !== undefined && <Failure failure={error} />}
       {schedules?.length === 0 && <p class="faint">No task has a schedule.</p>}
       {schedules?.map((schedule) => {
-        const { task, state, cron, timeZone, nextAt, lastTask, skipped } = schedule;
-        const warning = scheduleWarning(schedule, Date.now());
+        const { task, state, cron, timeZone, nextAt, lastTask, skipped, warning } = schedule;
         return (
           <div key={task}>
             <h3>
