@@ -213,9 +213,7 @@ function checksOf(client: TeamClient): Checks {
   if (location === undefined) checksByStore.set(plain, byTeam);
   else checksByLocation.set(location, byTeam);
   const team = formatTeam(teamOf(client));
-  const checks = byTeam.get(team) ?? { settled: new Set() };
-  byTeam.set(team, checks);
-  return checks;
+  return byTeam.getOrInsertComputed(team, () => ({ settled: new Set() }));
 }
 
 function teamOf({ temporal, cadre }: TeamClient): TeamName {

@@ -216,8 +216,7 @@ export function checkBreakers(agents: readonly AnyAgent[]): void {
     const { breaker } = resolvedPolicy;
     if (breaker === undefined) continue;
     const json = canonicalJson(breakerSettings);
-    const first = settings.get(breaker.key) ?? { agent: name, json };
-    settings.set(breaker.key, first);
+    const first = settings.getOrInsert(breaker.key, { agent: name, json });
     if (first.json !== json) {
       throw new CadreError(
         'ConfigInvalid',

@@ -154,8 +154,7 @@ export class ConcurrentCalls {
    */
   private begin(entry: CallEntry, siblings: Siblings): Entered {
     if (entry.kind === 'tool') return { entry, inside: siblings, end: () => undefined };
-    let resolve = (): void => undefined;
-    const ending = new Promise<void>((done) => (resolve = done));
+    const { promise: ending, resolve } = Promise.withResolvers<void>();
     siblings.underWay.add(ending);
     const inside: Siblings = { of: this, underWay: new Set(), outer: siblings };
     const end = (): void => {

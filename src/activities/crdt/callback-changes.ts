@@ -92,9 +92,7 @@ export class ChangeRecorder {
   /** Returns the changes for one record. All requests of that record in this attempt get the same object. */
   open(kind: 'effect' | 'call', name: string): CallbackChanges {
     const key = `${kind} ${name}`;
-    const changes = this.callbacks.get(key) ?? new CallbackChanges(this);
-    this.callbacks.set(key, changes);
-    return changes;
+    return this.callbacks.getOrInsertComputed(key, () => new CallbackChanges(this));
   }
 
   /** Runs a tool that changes `branch`. */

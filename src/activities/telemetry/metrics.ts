@@ -94,8 +94,7 @@ export class Metrics {
 
   /** Returns `value`, or `other` if the label already has its maximum number of values. */
   private bounded(label: string, value: string): string {
-    const known = this.values.get(label) ?? new Set();
-    this.values.set(label, known);
+    const known = this.values.getOrInsertComputed(label, () => new Set());
     if (known.size < LABEL_VALUES_MAXIMUM && value.length <= LABEL_LENGTH_MAXIMUM) known.add(value);
     return known.has(value) ? value : 'other';
   }

@@ -37,8 +37,7 @@ export async function withNoWorkerWarning<Result>(
 async function watchWorkers(client: Client, id: string, signal: AbortSignal): Promise<void> {
   await delay(FIRST_CHECK, undefined, { signal, ref: false });
   const { taskQueue: queue } = await client.workflow.getHandle(id).describe();
-  const teams = warned.get(client) ?? new Set();
-  warned.set(client, teams);
+  const teams = warned.getOrInsertComputed(client, () => new Set());
   while (!teams.has(queue)) {
     const others = await cached(client, `workers of ${queue}`, SHARED_FOR, async () =>
       (await hasNoWorker(client, { id, queue })) ? findTeamsWithWorkers(client, queue) : undefined,

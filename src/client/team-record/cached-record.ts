@@ -26,12 +26,9 @@ export class CachedRecord {
   ) {}
 
   static of(client: Client, cadre: string): CachedRecord {
-    const byTeam = caches.get(client.connection) ?? new Map<string, CachedRecord>();
-    caches.set(client.connection, byTeam);
+    const byTeam = caches.getOrInsertComputed(client.connection, () => new Map<string, CachedRecord>());
     const key = `${cadre}/${client.options.namespace}`;
-    const cached = byTeam.get(key) ?? new CachedRecord(client, cadre);
-    byTeam.set(key, cached);
-    return cached;
+    return byTeam.getOrInsertComputed(key, () => new CachedRecord(client, cadre));
   }
 
   /** Throws the refusal of `compare`. A kept record only accepts, so a refusal ends as soon as the record changes. */

@@ -92,14 +92,11 @@ export class WorkflowThreads {
     if (name === undefined) return original();
     // The SDK's own method also prepares the code for a debugger, which doubles the time.
     const isPlain = codePath !== undefined && debuggerUrl() === undefined;
-    const bundle = this.bundles.get(name) ?? (isPlain ? readBundle(codePath) : original());
-    this.bundles.set(name, bundle);
-    return bundle;
+    return this.bundles.getOrInsertComputed(name, () => (isPlain ? readBundle(codePath) : original()));
   }
 
   private async share(name: string, make: () => Promise<WorkflowCreator>): Promise<WorkflowCreator> {
-    const thread = this.threads.get(name) ?? { creator: make(), users: 0 };
-    this.threads.set(name, thread);
+    const thread = this.threads.getOrInsertComputed(name, () => ({ creator: make(), users: 0 }));
     thread.users += 1;
     const creator = await thread.creator.catch((error: unknown) => {
       this.threads.delete(name);

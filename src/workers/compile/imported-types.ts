@@ -30,8 +30,7 @@ export function resolveImportedTypes(code: string): string {
     const [local = '', ...members] = type.split('.');
     const binding = imports.get(local);
     if (binding === undefined) return reference;
-    const namespace = namespaces.get(binding.from) ?? `_cadre_module${namespaces.size}`;
-    namespaces.set(binding.from, namespace);
+    const namespace = namespaces.getOrInsertComputed(binding.from, () => `_cadre_module${namespaces.size}`);
     return `_cadre_type(${namespace}.${[...binding.path, ...members].join('?.')})`;
   });
   if (namespaces.size === 0) return code;

@@ -45,9 +45,7 @@ export class ProjectAliases {
 
   private readProjects(file: string): readonly Project[] {
     const nearest = findNearest(file);
-    const projects = this.projects.get(nearest) ?? readProjects([file]);
-    this.projects.set(nearest, projects);
-    return projects;
+    return this.projects.getOrInsertComputed(nearest, () => readProjects([file]));
   }
 
   /** As in Node, only the nearest package.json counts. */

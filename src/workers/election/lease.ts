@@ -42,11 +42,11 @@ export class Lease {
 
   constructor(private readonly options: LeaseOptions) {
     this.now = options.now ?? (() => performance.now());
-    let settle: (how: LeaseEnd) => void = () => undefined;
-    this.ended = new Promise((resolve) => (settle = resolve));
+    const { promise, resolve } = Promise.withResolvers<LeaseEnd>();
+    this.ended = promise;
     this.end = (how) => {
       this.release();
-      settle(how);
+      resolve(how);
       return this.ended;
     };
   }

@@ -91,8 +91,7 @@ export class RangeBlocks {
   /** Returns the supply for `lines`, and counts a call. */
   private supplyOf(lines: readonly BudgetLine[]): Supply {
     const key = JSON.stringify(lines);
-    const supply = this.supplies.get(key) ?? { calls: [], notBefore: 0 };
-    this.supplies.set(key, supply);
+    const supply = this.supplies.getOrInsert(key, { calls: [], notBefore: 0 });
     if (supply.calls.push(Date.now()) > CALLS_MINIMUM) supply.calls.shift();
     return supply;
   }

@@ -79,9 +79,7 @@ export class RowPlanner {
   /** Rows have different inputs, but mostly the same steps. They are checked once. */
   private policiesOf(plan: Plan): TaskState['policies'] {
     const shape = JSON.stringify(plan.steps.map((step) => [{ ...step, input: undefined }, stepNeeds(step)]));
-    const policies = this.shapes.get(shape) ?? checkedPolicies(plan, this.agents);
-    this.shapes.set(shape, policies);
-    return policies;
+    return this.shapes.getOrInsertComputed(shape, () => checkedPolicies(plan, this.agents));
   }
 
   /** Returns the error if no row can have a plan on this worker. */

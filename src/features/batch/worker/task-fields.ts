@@ -50,9 +50,7 @@ export class TaskFields {
   }
 
   static of(task: Task): TaskFields {
-    const fields = known.get(task) ?? new TaskFields(inputSchemaOf(task));
-    known.set(task, fields);
-    return fields;
+    return known.getOrInsertComputed(task, () => new TaskFields(inputSchemaOf(task)));
   }
 
   /** Returns the fields by column. An exact name wins. Throws InputInvalid if two columns fit equally well. */

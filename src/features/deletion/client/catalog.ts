@@ -78,8 +78,7 @@ export class Catalog {
       return ids.flatMap((id) => byBase.get(baseId(id))?.filter((run) => run.id === id) ?? []);
     }
     const condition = `WorkflowId IN (${ids.map((id) => JSON.stringify(id)).join(', ')})`;
-    const found = this.exact.get(condition) ?? this.search(condition);
-    this.exact.set(condition, found);
+    const found = this.exact.getOrInsertComputed(condition, () => this.search(condition));
     return (await found).filter((run) => ids.includes(run.id));
   }
 
@@ -125,8 +124,7 @@ export class Catalog {
     return (this.whole ??= listRuns(this.client, taskQueue(this.cadre)).then((runs) => {
       const byBase = new Map<string, Run[]>();
       for (const run of runs) {
-        const group = byBase.get(baseId(run.id)) ?? [];
-        byBase.set(baseId(run.id), group);
+        const group = byBase.getOrInsert(baseId(run.id), []);
         group.push(run);
       }
       return { byStart: sortByStart(runs), byBase };

@@ -73,8 +73,7 @@ export class Footprint {
   add(other: Footprint): void {
     for (const hash of other.artifacts) this.artifacts.add(hash);
     for (const [key, data] of other.owners) {
-      const own = this.owners.get(key) ?? data;
-      this.owners.set(key, own);
+      const own = this.owners.getOrInsert(key, data);
       for (const [action, agents] of data.actions)
         own.actions.set(action, new Set([...(own.actions.get(action) ?? []), ...agents]));
       for (const [action, root] of data.stepRoots) own.stepRoots.set(action, root);

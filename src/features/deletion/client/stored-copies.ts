@@ -23,8 +23,12 @@ export async function listOwnedCopies(store: DeletingStore, key?: string): Promi
   const folder = key === undefined ? COPY_OWNERS_FOLDER : `${COPY_OWNERS_FOLDER}/${key}`;
   for await (const { name, writtenAt } of store.listRecords(folder)) {
     const [, own = '', role, hash = ''] = name.split('/');
-    const owner = owners.get(own) ?? { key: own, artifacts: new Set(), hasStarted: false, writtenAt };
-    owners.set(own, owner);
+    const owner = owners.getOrInsertComputed(own, () => ({
+      key: own,
+      artifacts: new Set(),
+      hasStarted: false,
+      writtenAt,
+    }));
     owner.writtenAt = Math.max(owner.writtenAt, writtenAt);
     owner.hasStarted ||= role === 'made' || role === 'started';
     if (!/^[0-9a-f]{64}$/.test(hash)) continue;

@@ -31,8 +31,14 @@ export async function listOwners(store: DeletingStore, folder: string): Promise<
   for await (const { name, writtenAt } of store.listRecords(folder)) {
     const [, own, run, rest] = /^(tasks\/[0-9a-f]{32}\/((?:index-)?[0-9a-f-]+))\/(.+)$/.exec(name) ?? [];
     if (own === undefined || run === undefined || rest === undefined) continue;
-    const owner = owners.get(own) ?? { folder: own, run, writtenAt: 0, links: [], teams: [], entries: [] };
-    owners.set(own, owner);
+    const owner = owners.getOrInsert(own, {
+      folder: own,
+      run,
+      writtenAt: 0,
+      links: [],
+      teams: [],
+      entries: [],
+    });
     // A rehearsal must not extend the time for which a task is kept.
     if (rest.startsWith(`${REHEARSALS_FOLDER}/`)) continue;
     owner.writtenAt = Math.max(owner.writtenAt, writtenAt);

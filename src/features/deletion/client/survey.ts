@@ -140,9 +140,7 @@ export class Surveyor {
   }
 
   parentOf(run: Run): Promise<string | undefined> {
-    const parent = this.parents.get(run.runId) ?? readParent(this.client.temporal, run);
-    this.parents.set(run.runId, parent);
-    return parent;
+    return this.parents.getOrInsertComputed(run.runId, () => readParent(this.client.temporal, run));
   }
 
   isOurs({ namespace, cadre }: OwnerNote): boolean {
@@ -495,9 +493,7 @@ class Survey {
   }
 
   private anchorsOf(family: string): Anchors {
-    const anchors = this.found.anchors.get(family) ?? { folders: [], records: [] };
-    this.found.anchors.set(family, anchors);
-    return anchors;
+    return this.found.anchors.getOrInsert(family, { folders: [], records: [] });
   }
 
   private async addAnchor(family: string, folder: string): Promise<void> {

@@ -22,8 +22,7 @@ export async function tracePackages(
       bundler.onLoad({ filter: /./, namespace: 'file' }, ({ path }) => {
         const owner = packageOf(path);
         if (owner === undefined) return { contents: '' };
-        const use = uses.get(owner.folder) ?? { files: new Set(), imports: new Map() };
-        uses.set(owner.folder, use);
+        const use = uses.getOrInsertComputed(owner.folder, () => ({ files: new Set(), imports: new Map() }));
         use.files.add(path);
         return isScript(path) ? undefined : { contents: '' };
       });

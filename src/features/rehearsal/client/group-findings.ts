@@ -57,11 +57,6 @@ function measureChange({ change: { before, after } = {} }: Finding): number {
 
 /** Returns the largest group first. */
 function groupBy(findings: readonly Finding[], field: 'shape' | 'summary'): Finding[][] {
-  const groups = new Map<string, Finding[]>();
-  for (const finding of findings) {
-    const group = groups.get(finding[field]) ?? [];
-    groups.set(finding[field], group);
-    group.push(finding);
-  }
+  const groups = Map.groupBy(findings, (finding) => finding[field]);
   return [...groups.values()].sort((a, b) => b.length - a.length);
 }

@@ -34,8 +34,10 @@ export class JobWatch {
 
   private async describe({ id, name, task, status }: ThreadJob): Promise<ChatJob> {
     const { client, approver } = this.reader;
-    const own = this.progress.get(task) ?? new JobProgress(client.task(task), this.signal);
-    this.progress.set(task, own);
+    const own = this.progress.getOrInsertComputed(
+      task,
+      () => new JobProgress(client.task(task), this.signal),
+    );
     const approvals = status === 'waiting' && approver ? await own.readApprovals(approver) : [];
     return { id, name, status: status as ChatJob['status'], parts: await own.readParts(), approvals };
   }

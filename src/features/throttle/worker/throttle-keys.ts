@@ -42,8 +42,7 @@ export function checkThrottles(agents: readonly AnyAgent[]): void {
       );
     const { key = name, atOnce, perSecond } = throttle;
     const limits = JSON.stringify({ atOnce, perSecond });
-    const other = first.get(key) ?? { name, limits };
-    first.set(key, other);
+    const other = first.getOrInsert(key, { name, limits });
     if (other.limits === limits) continue;
     throw new CadreError(
       'ConfigInvalid',

@@ -54,8 +54,7 @@ export class WorkerThrottles implements Throttles {
   async acquire(...[agent, envelope, attempt]: Parameters<Throttles['acquire']>): Promise<ThrottlePermit> {
     attempt.context.signal.throwIfAborted();
     const key = throttleKey(agent, envelope);
-    const claims = this.byKey.get(key) ?? { all: new Set(), hasChanged: false };
-    this.byKey.set(key, claims);
+    const claims = this.byKey.getOrInsertComputed(key, () => ({ all: new Set(), hasChanged: false }));
     const changed = (): void => {
       claims.hasChanged = true;
       claims.wake?.();

@@ -105,8 +105,6 @@ class LocalTree {
   }
 
   private list(folder: string): ReadonlySet<string> {
-    const names = this.names.get(folder) ?? new Set(readdirSync(`${this.root}/${folder}`));
-    this.names.set(folder, names);
-    return names;
+    return this.names.getOrInsertComputed(folder, () => new Set(readdirSync(`${this.root}/${folder}`)));
   }
 }

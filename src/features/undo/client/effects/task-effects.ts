@@ -48,11 +48,8 @@ export async function readTaskEffects(
 ): Promise<(readonly [Step, FoundEffect[]])[]> {
   const { state, calls } = task;
   const journals = new Map<string, Promise<CallJournal>>();
-  const open = (step: Step): Promise<CallJournal> => {
-    const journal = journals.get(step.id) ?? openJournalOf(state, step, calls);
-    journals.set(step.id, journal);
-    return journal;
-  };
+  const open = (step: Step): Promise<CallJournal> =>
+    journals.getOrInsertComputed(step.id, () => openJournalOf(state, step, calls));
   const effects = await listEffects(state, calls, { everyCall: true });
   return mapConcurrently(state.plan?.steps ?? [], READS_AT_ONCE, async (step) => {
     const listed = step.map ? [] : effects.filter((one) => one.step === step.id);
