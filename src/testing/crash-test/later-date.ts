@@ -14,13 +14,18 @@ let restores: readonly (() => void)[] = [];
 
 /** Runs `work` with the later date. Other code that runs meanwhile gets the real one. */
 export async function withLaterDate<Result>(work: () => Promise<Result>): Promise<Result> {
-  if ((users += 1) === 1)
-    restores = [...GLOBALS].flatMap((scope) => [replaceDate(scope), replaceTemporalNow(scope)]);
+  if ((users += 1) === 1) restores = replaceClocks();
   try {
     return await isLater.run(true, work);
   } finally {
     if ((users -= 1) === 0) for (const restore of restores) restore();
   }
+}
+
+function replaceClocks(): (() => void)[] {
+  // The global objects may share one `Temporal`.
+  const temporals = new Set(GLOBALS.values().map((scope) => scope.Temporal));
+  return [...GLOBALS.values().map(replaceDate), ...temporals.values().map(replaceTemporalNow)];
 }
 
 function replaceDate(scope: typeof globalThis): () => void {
@@ -29,7 +34,7 @@ function replaceDate(scope: typeof globalThis): () => void {
   return () => void (scope.Date = real);
 }
 
-function replaceTemporalNow({ Temporal: temporal }: typeof globalThis): () => void {
+function replaceTemporalNow(temporal: typeof Temporal): () => void {
   const { Now: real } = temporal;
   const instant = (): Temporal.Instant =>
     real.instant().add({ milliseconds: isLater.getStore() ? SHIFT : 0 });
