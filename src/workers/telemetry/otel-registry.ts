@@ -37,7 +37,7 @@ export function followContext(tracer: Api.Tracer): Api.Tracer {
     const span = startSpan(name, options, parent);
     return runInContext(otelApi().trace.setSpan(parent, span), () => work(span));
   };
-  return { startSpan, startActiveSpan } as Api.Tracer;
+  return { startSpan, startActiveSpan };
 }
 
 /** From version 1.10 on, `import` and `require` get separate copies. */
