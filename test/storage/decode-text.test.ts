@@ -111,11 +111,14 @@ test.each([
   expect(decodeBytes(bytes).kind).toBe('binary');
 });
 
-test.each(['x-none', 'base64', 'iso-2022-jp', '', 1252])('the encoding %j is refused', (label) => {
-  expect(() => checkEncoding('InputInvalid', '`encoding`', label)).toThrow(
-    'an encoding such as windows-1252',
-  );
-});
+test.each(['x-none', 'base64', 'iso-2022-jp', 'x-user-defined', '', 1252])(
+  'the encoding %j is refused',
+  (label) => {
+    expect(() => checkEncoding('InputInvalid', '`encoding`', label)).toThrow(
+      'an encoding such as windows-1252',
+    );
+  },
+);
 
 describe('in a generated text', () => {
   const encoding = fc.constantFrom('utf-8', 'utf-16le', 'utf-16be', 'gb18030');
