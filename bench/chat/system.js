@@ -47,7 +47,7 @@ function makeEnvironment({ program, folder, port, model }, ports) {
     WORKFLOW_TARGET_WORLD: '@workflow/world-postgres',
     WORKFLOW_POSTGRES_URL: database,
     WORKFLOW_LOCAL_BASE_URL: `http://127.0.0.1:${port}`,
-    // With the default of 10 steps at once, half of the chats would wait. The manual advises a pool of two more.
+    // The manual advises a pool of two more connections than steps.
     WORKFLOW_POSTGRES_WORKER_CONCURRENCY: '24',
     WORKFLOW_POSTGRES_MAX_POOL_SIZE: '26',
   };

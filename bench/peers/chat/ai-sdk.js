@@ -1,6 +1,6 @@
 /** The AI SDK alone. It is not durable: a crash or a reload loses the answer. */
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
-import { stepCountIs, streamText } from 'ai';
+import { isStepCount, streamText } from 'ai';
 import { z } from 'zod';
 import { serve } from '../../chat/serve.js';
 import { INSTRUCTIONS, lookUp } from '../../chat/work.js';
@@ -18,10 +18,10 @@ async function answer(chat, id) {
   const result = streamText({
     model,
     tools: { order },
-    system: INSTRUCTIONS,
+    instructions: INSTRUCTIONS,
     messages: await loadMessages(chat),
-    stopWhen: stepCountIs(5),
-    onFinish: ({ response }) => saveMessages(chat, id, response.messages),
+    stopWhen: isStepCount(5),
+    onEnd: ({ responseMessages }) => saveMessages(chat, id, responseMessages),
   });
   return result.toUIMessageStreamResponse();
 }

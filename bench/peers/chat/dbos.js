@@ -18,8 +18,7 @@ const tools = { order: { description: 'Looks up an order', inputSchema: z.object
 async function writeChunks(chunks) {
   const waiting = [];
   let writing;
-  let end;
-  const ended = new Promise((resolve) => (end = resolve));
+  const { promise: ended, resolve: end } = Promise.withResolvers();
   const flush = async () => {
     await yieldTurn();
     while (waiting.length > 0) {
@@ -46,9 +45,9 @@ async function* readChunks(id) {
 async function callModel(chat, added) {
   // The step loads the chat itself, so that no checkpoint has a copy of it.
   const messages = [...(await loadMessages(chat)), ...added];
-  const result = streamText({ model, tools, system: INSTRUCTIONS, messages });
+  const result = streamText({ model, tools, instructions: INSTRUCTIONS, messages });
   await writeChunks(result.toUIMessageStream({ sendStart: added.length === 0, sendFinish: false }));
-  return { messages: (await result.response).messages, calls: await result.toolCalls };
+  return { messages: await result.responseMessages, calls: await result.toolCalls };
 }
 
 async function callTool({ toolCallId, toolName, input }) {

@@ -5,7 +5,13 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'nod
 /** Git, the formatter and the linter ignore this folder. A new installation empties it. */
 const BUILT = './node_modules/.built';
 const STAMP = `${BUILT}/sources`;
-const SOURCES = ['vercel-build.js', 'workflows/turn.js', 'messages.js', '../../chat/work.js'];
+const SOURCES = [
+  'vercel-build.js',
+  'workflows/turn.js',
+  'workflows/local-model.js',
+  'messages.js',
+  '../../chat/work.js',
+];
 
 async function build() {
   const { StandaloneBuilder } = await import('@workflow/builders');
@@ -13,9 +19,9 @@ async function build() {
     workingDir: process.cwd(),
     buildTarget: 'standalone',
     externalPackages: ['pg'],
-    stepsBundlePath: `${BUILT}/step.cjs`,
-    workflowsBundlePath: `${BUILT}/flow.cjs`,
-    webhookBundlePath: `${BUILT}/webhook.cjs`,
+    stepsBundlePath: `${BUILT}/step.mjs`,
+    workflowsBundlePath: `${BUILT}/flow.mjs`,
+    webhookBundlePath: `${BUILT}/webhook.mjs`,
   });
   // The constructor sets this option to the whole project.
   builder.config.dirs = ['workflows'];

@@ -1,27 +1,26 @@
-/** Vercel Workflow with its Postgres world. Each turn is a run. vercel-build.js makes the two routes of its queue. */
-import { createRequire } from 'node:module';
+/** Vercel Workflow with its Postgres world. Each turn is a run. vercel-build.js makes the route of its queue. */
+import { createModelCallToUIChunkTransform } from '@ai-sdk/workflow';
 import { createUIMessageStreamResponse } from 'ai';
 import { start } from 'workflow/api';
 import { getWorld } from 'workflow/runtime';
 import { serve } from '../../chat/serve.js';
 import { loadMessages } from './messages.js';
+import { POST as runJob } from './node_modules/.built/flow.mjs';
+import manifest from './node_modules/.built/manifest.json' with { type: 'json' };
 import { createRoutes } from './routes.js';
 
-const require = createRequire(import.meta.url);
-const QUEUE_ROUTES = {
-  '/.well-known/workflow/v1/flow': require('./node_modules/.built/flow.cjs').POST,
-  '/.well-known/workflow/v1/step': require('./node_modules/.built/step.cjs').POST,
-};
-const { workflows } = require('./node_modules/.built/manifest.json');
-const { workflowId } = Object.values(workflows).find(({ turn }) => turn).turn;
+const QUEUE_PATH = '/.well-known/workflow/v1/flow';
+const { workflowId } = Object.values(manifest.workflows).find(({ turn }) => turn).turn;
 
 async function answer(chat, id) {
   const run = await start({ workflowId }, [chat, id, await loadMessages(chat)]);
-  return createUIMessageStreamResponse({ stream: run.readable });
+  return createUIMessageStreamResponse({
+    stream: run.readable.pipeThrough(createModelCallToUIChunkTransform()),
+  });
 }
 
 const routes = await createRoutes(answer);
 await serve(
-  (request, path) => (path in QUEUE_ROUTES ? QUEUE_ROUTES[path](request) : routes(request, path)),
-  () => getWorld().start(),
+  (request, path) => (path === QUEUE_PATH ? runJob(request) : routes(request, path)),
+  async () => (await getWorld()).start(),
 );

@@ -1,15 +1,10 @@
-/** A turn on Vercel Workflow, as a single-turn workflow with `DurableAgent`. */
-import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
-import { DurableAgent } from '@workflow/ai/agent';
+/** A turn on Vercel Workflow, as a single-turn workflow with `WorkflowAgent`. */
+import { WorkflowAgent } from '@ai-sdk/workflow';
 import { getWritable } from 'workflow';
 import { z } from 'zod';
 import { INSTRUCTIONS, lookUp } from '../../../chat/work.js';
 import { saveMessages } from '../messages.js';
-
-async function createModel() {
-  'use step';
-  return createOpenAICompatible({ name: 'local', baseURL: process.env.MODEL_URL })('chat');
-}
+import { LocalModel } from './local-model.js';
 
 async function lookUpOrder(input) {
   'use step';
@@ -29,7 +24,7 @@ export async function turn(chat, id, history) {
     // The tool gets only its input, so that its step stores no copy of the chat.
     execute: (input) => lookUpOrder(input),
   };
-  const agent = new DurableAgent({ model: createModel, instructions: INSTRUCTIONS, tools: { order } });
+  const agent = new WorkflowAgent({ model: new LocalModel(), instructions: INSTRUCTIONS, tools: { order } });
   const { messages } = await agent.stream({ messages: history, writable: getWritable() });
   await saveAnswer(chat, id, messages.slice(messages.findLastIndex(({ role }) => role === 'user') + 1));
 }
