@@ -103,7 +103,7 @@ test('cadre init writes a self-contained project if Cadre is not installed', asy
     expect(manifest).toHaveProperty('dependencies.cadre', `file:${tarballName()}`);
     expect(manifest).toHaveProperty('dependencies.zod');
     const { version } = require('@temporalio/worker/package.json') as { version: string };
-    for (const name of ['worker', 'testing'])
+    for (const name of ['worker', 'client'])
       expect(manifest).toHaveProperty(['dependencies', `@temporalio/${name}`], version);
     // `npx tsc` would otherwise install an unrelated package.
     expect(manifest).toHaveProperty('devDependencies.typescript');

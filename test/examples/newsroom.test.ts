@@ -19,7 +19,7 @@ test.each(['cadre.config.ts', 'services.ts', 'newsroom.spec.ts', 'jest.config.js
 
 test("the example's Jest tests pass with its own configuration", () => {
   const jest = join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
-  const { status, stderr } = spawnSync(process.execPath, [jest, '--no-colors'], {
+  const { status, stderr } = spawnSync(process.execPath, ['--experimental-vm-modules', jest, '--no-colors'], {
     cwd: EXAMPLE,
     encoding: 'utf8',
     timeout: 300_000,

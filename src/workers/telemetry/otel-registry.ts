@@ -19,7 +19,7 @@ export function registerContextManager(manager: Api.ContextManager): void {
 export function registerProvider(provider: Api.TracerProvider): void {
   const shared: Api.TracerProvider = { getTracer: (...scope) => followContext(provider.getTracer(...scope)) };
   const { trace } = otelApi();
-  // A tracer that a module has created at its start asks only the proxy of its own copy.
+  // A tracer that a module has created at its start asks only the proxy in the same copy.
   for (const copy of [otelApi(), ...listApiCopies()])
     (copy.trace.getTracerProvider() as ProxyProvider).setDelegate(shared);
   const registry = findRegistry();
