@@ -61,6 +61,15 @@ test('in an existing app, cadre init writes only the configuration and AGENTS.md
   expect(notes).toContain('The trust rule');
 });
 
+test('a new project and an app with Jest get the line that Jest needs', async () => {
+  const line = 'node-options=--experimental-vm-modules\n';
+  folder.write('tested/package.json', '{ "devDependencies": { "jest": "30" } }');
+  folder.write('tested/.npmrc', 'fund=false');
+  for (const name of ['new', 'tested'])
+    expect((await cli.json(['init', name]))['written']).toContain('.npmrc');
+  expect([read('new', '.npmrc'), read('tested', '.npmrc')]).toEqual([line, `fund=false\n${line}`]);
+});
+
 test('cadre init keeps the AGENTS.md and the JavaScript configuration of an app', async () => {
   folder.write('blog/package.json', '{}');
   for (const file of ['server.js', 'AGENTS.md', 'cadre.config.mjs']) folder.write(`blog/${file}`, 'mine');
@@ -94,7 +103,7 @@ test('cadre init writes a self-contained project if Cadre is not installed', asy
     expect(manifest).toHaveProperty('dependencies.cadre', `file:${tarballName()}`);
     expect(manifest).toHaveProperty('dependencies.zod');
     const { version } = require('@temporalio/worker/package.json') as { version: string };
-    for (const name of ['worker', 'testing'])
+    for (const name of ['worker', 'client'])
       expect(manifest).toHaveProperty(['dependencies', `@temporalio/${name}`], version);
     // `npx tsc` would otherwise install an unrelated package.
     expect(manifest).toHaveProperty('devDependencies.typescript');
