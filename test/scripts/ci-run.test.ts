@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const checkout = TemporaryFolder.ofEachTest();
@@ -47,4 +48,15 @@ test('Ctrl-C ends it, even if the running suite handles the signal', () => {
   const { status, stderr } = run('if [ "$1" = test ]; then kill -INT $PPID; exit 2; fi');
   expect(status).toBe(130);
   expect(stderr).not.toContain('test:system');
+});
+
+test("GitHub's jobs run the same scripts, and every shard", () => {
+  type Jobs = Record<string, { strategy?: { matrix: { script: string[] } } }>;
+  const workflow = readFileSync(join(__dirname, '..', '..', '.github', 'workflows', 'ci.yml'), 'utf8');
+  const { jobs } = parse(workflow) as { jobs: Jobs };
+  const commands = Object.values(jobs).flatMap(({ strategy }) => strategy?.matrix.script ?? []);
+  const scripts = [...run('').stderr.matchAll(/^npm (?:run --silent )?(\S+)/gm)].map(([, script]) => script);
+  expect([...new Set(commands.map((command) => command.split(' ')[0]))]).toEqual(scripts);
+  const shards = commands.flatMap((command) => command.split('--shard=')[1] ?? []);
+  expect(shards).toEqual(shards.map((_shard, index) => `${index + 1}/${shards.length}`));
 });
