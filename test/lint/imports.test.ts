@@ -19,6 +19,10 @@ const FORBIDDEN: readonly Import[] = [
   ['core/breaker', '../../workflows/task'],
   ['core/breaker', '../../client'],
   ['core', 'node:fs'],
+  ['core', 'fs/promises'],
+  ['core', '../../scripts/prepare'],
+  ['features/thread/transport', 'ai'],
+  ['features/thread/transport', '../http/chat-handler'],
   ['core', '@temporalio/workflow'],
   ['workflows', '../activities/attempt'],
   ['workflows', '../storage/folders'],
@@ -158,11 +162,14 @@ const planted = [...FORBIDDEN, ...ALLOWED].map(([layer, specifier], index) => ({
   file: join('src', layer, `planted-import-${index}.ts`),
 }));
 const patching = ['src/workflows/task/planted-patch.ts', 'src/features/batch/workflow/planted-patch.ts'];
-/** Code that breaks the order of the features without an import declaration. */
+/** Code that breaks the table of layers without an import declaration. */
 const DISORDERED: readonly (readonly [file: string, text: string])[] = [
   ['src/features/batch/cli/planted-dynamic.ts', "void import('../../undo/cli/undo.js');"],
   ['src/features/batch/cli/planted-export.ts', "export * from '../../undo/cli/undo';"],
   ['src/features/unlisted/core/planted-feature.ts', 'export const value = 1;'],
+  ['src/unlisted/planted-layer.ts', 'export const value = 1;'],
+  ['src/core/planted-require.ts', "require('../util/digest');"],
+  ['src/core/planted-type.ts', "export type Digest = typeof import('../util/digest');"],
 ];
 const circle = ['a', 'b'].map((name) => join('src', 'core', `planted-circle-${name}.ts`));
 // A change in the real src/ would make `npm start` in another test rebuild dist/, which all tests use.
@@ -171,7 +178,7 @@ let refused: Set<string>;
 let circular: Set<string>;
 
 beforeAll(() => {
-  for (const file of ['.oxlintrc.json', 'scripts/feature-order.js'])
+  for (const file of ['.oxlintrc.json', 'scripts/lint/check-imports.js', 'scripts/lint/layers.js'])
     project.write(file, readFileSync(join(root, file), 'utf8'));
   for (const [file, text] of DISORDERED) project.write(file, text);
   for (const { specifier, file } of planted) {
@@ -200,7 +207,7 @@ beforeAll(() => {
         .filter((line) => line.includes(rule))
         .map((line) => line.split(':')[0] ?? ''),
     );
-  refused = new Set([...filesWith('no-restricted-imports'), ...filesWith('feature-order')]);
+  refused = new Set([...filesWith('no-restricted-imports'), ...filesWith('cadre(layers)')]);
   circular = filesWith('no-cycle');
 });
 
@@ -223,7 +230,7 @@ test.each(patching)('%s may not bypass the table of patches', (file) => {
   expect(refused).toContain(file);
 });
 
-test.each(DISORDERED)('%s breaks the order of the features: %s', (file) => {
+test.each(DISORDERED)('%s breaks the table of layers: %s', (file) => {
   expect(refused).toContain(file);
 });
 

@@ -26,7 +26,6 @@ export async function makeProgramTransport(
   secrets: Secrets,
   stderr: { text: string },
 ): Promise<Transport> {
-  // oxlint-disable-next-line eslint/no-restricted-imports -- a package, not our folder `client`.
   const { StdioClientTransport, DEFAULT_INHERITED_ENV_VARS } = await import(
     '@modelcontextprotocol/client/stdio'
   );
