@@ -88,8 +88,7 @@ async function read(
       if (!isCadreError(error) || error.type !== 'ArtifactMissing') throw error;
       const { content, problem } = await readOwned(layers, reference);
       if (content !== undefined) return content;
-      // Stores for version 0.1.0 may have no records.
-      const copy = await plain.recall?.(copyName(reference, 1));
+      const copy = await plain.recall(copyName(reference, 1));
       throw problem ?? (copy ? keyMissing(copy) : error);
     });
   }
