@@ -23,7 +23,8 @@ async function main() {
   process.chdir(ROOT);
   const { defineAgent, defineTask, step: stepOf } = require('../dist');
   const { CadreClient, connect, FileArtifactStore } = require('../dist/client');
-  const { CadreWorker, embeddedAgents } = require('../dist/workers');
+  const { embeddedAgents } = require('../dist/features/research/worker/agents');
+  const { CadreWorker } = require('../dist/workers');
   const { fetchServerBinary, pickPort, startEmbeddedServer } = require('../dist/workers/local-server');
   const { store } = require('../dist/storage/stored-values');
   const { cacheFolder } = require('../dist/storage/folders');

@@ -3,13 +3,14 @@
 const { appendFileSync } = require('node:fs');
 const { setTimeout: pause } = require('node:timers/promises');
 const { defineAgent, defineTeam } = require('cadre');
-const { embeddedAgents } = require('cadre/worker');
+const { researchTeam } = require('cadre/research');
 
 const ledger = process.env.CRASH_LEDGER;
 const write = (entry) => appendFileSync(ledger, `${JSON.stringify({ ...entry, worker: process.pid })}\n`);
 
-const planner = embeddedAgents.find(({ name }) => name === 'planner');
-const watched = embeddedAgents
+const team = researchTeam();
+const planner = team.find(({ name }) => name === 'planner');
+const watched = team
   .filter(({ name }) => name !== 'planner')
   .map((agent) =>
     defineAgent({

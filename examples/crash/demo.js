@@ -99,7 +99,8 @@ async function main() {
   const ledger = join(folder, 'ledger.jsonl');
   try {
     const { address } = await firstServer();
-    const env = { TEMPORAL_ADDRESS: address, CRASH_LEDGER: ledger };
+    // The demo needs no model, even if CADRE_MODEL names one.
+    const env = { TEMPORAL_ADDRESS: address, CRASH_LEDGER: ledger, CADRE_MODEL: '' };
     const client = await CadreClient.connect({ address, cadre: 'crash-demo' });
     const worker = await startWorker(env);
     const next = await crash(client, worker, env);

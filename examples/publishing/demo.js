@@ -25,7 +25,8 @@ function spawnCadre(args, env, stdio) {
   if (ending !== undefined) throw new Error('The demo was interrupted.');
   const child = spawn(process.execPath, [CLI, ...args], {
     cwd: ROOT,
-    env: { ...process.env, ...env },
+    // The demo needs no model, even if CADRE_MODEL names one.
+    env: { ...process.env, CADRE_MODEL: '', ...env },
     stdio,
     // A separate process group, so that Ctrl-C does not stop the process. `cleanUp` does.
     detached: true,

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type AnyAgent, type OnceOptions } from 'cadre';
-import { embeddedAgents } from 'cadre/worker';
+import { researchTeam } from 'cadre/research';
 import { z } from 'zod';
 
 /** Input fields of all agents: the name of the article and the question that it answers. */
@@ -52,9 +52,9 @@ function keptAt(path: string, action: string): string {
   return join(dirname(path), '.before', `${basename(path)}-${id}`);
 }
 
-/** Returns the built-in agent with this name. */
+/** Returns the research team's agent with this name. It uses the model in CADRE_MODEL, if there is one. */
 export function embedded(name: string): AnyAgent {
-  const found = embeddedAgents.find((agent) => agent.name === name);
+  const found = researchTeam().find((agent) => agent.name === name);
   if (found === undefined) throw new Error(`There is no embedded agent ${name}.`);
   return found;
 }

@@ -3,7 +3,6 @@ import './checks/check-sdk';
 export { CadreWorker } from '../assembly/cadre-worker';
 export type { CadreWorkerOptions } from './worker-options';
 export { type LoadedConfig, importConfig, loadConfig } from '../assembly/config';
-export { embeddedAgents } from '../features/research/worker/agents';
 export { person } from '../activities/questions/person';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';
 export { openArtifacts } from '../storage/open-artifacts';
