@@ -62,6 +62,7 @@ import { requestAdmission, waitForAdmission } from '../workers/admission/admissi
 import { refuseDefaultFolder } from '../workers/admission/default-folder';
 import { testHooks } from '../workers/test-hooks';
 import { readSharedNames } from '../core/crdt/tenant-knowledge';
+import { refuseOtherReleases } from '../workers/checks/agent-release';
 import { refuseNamesakes } from '../activities/team/check-names';
 
 interface WorkerStart {
@@ -367,10 +368,11 @@ export class CadreWorker {
   }
 }
 
-/** Adds the delegates. Throws ConfigInvalid for an unknown option of an agent. */
+/** Adds the delegates. Throws ConfigInvalid for an agent of another release, or with an unknown option. */
 function withWholeTeam(given: CadreWorkerOptions): CadreWorkerOptions {
   // The options may be a loaded configuration, which also has its file.
   const { file: _file, ...options }: CadreWorkerOptions & { readonly file?: string } = given;
+  refuseOtherReleases(wholeTeam(given.agents));
   const agents = resolveAgents(given.agents);
   refuseNamesakes(agents);
   return { ...options, agents: wholeTeam(agents, given.tasks) };

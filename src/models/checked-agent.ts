@@ -22,8 +22,8 @@ export interface CheckedAgent<Input, Output> {
   /** The schema of the step's output. */
   readonly returned: StandardSchemaV1<unknown, Output>;
   readonly maxSteps: number;
-  /** The option `calls`. Absent if a copy of an earlier release has defined the agent. */
-  readonly rules?: CallRules;
+  /** The option `calls`. */
+  readonly rules: CallRules;
 }
 
 /** The mark is a function, so that a logged agent shows no secrets. */

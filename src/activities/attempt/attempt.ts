@@ -4,8 +4,6 @@
  * - `attempt-controller.ts` aborts the agent, and `attempt-clock.ts` keeps its time limits.
  * - `attempt-records.ts` records its calls and effects, and `attempt-context.ts` makes its context.
  * - `hand-back.ts` ends the attempt without using it up, and `attempt-failure.ts` describes a failure.
- *
- * Keep the members that `StepAccess` names, because an agent may come from another copy of this package.
  */
 import type { Envelope } from '../../core/attempt/envelope';
 import type { HandedBack } from '../../core/attempt/handed-back';

@@ -1,11 +1,17 @@
 import type { ResolvedPolicy } from '../../core/attempt/policy';
+import { GENERATION } from '../../core/team/generation';
 import { hasBuiltInAct } from './built-in-mark';
 
 /** A registered symbol, because the command line and the project may use different copies of Cadre. */
 const MODEL_AGENT = Symbol.for('cadre.model-agent');
 
 export function markModelAgent<Agent extends object>(agent: Agent): Agent {
-  return { ...agent, [MODEL_AGENT]: true };
+  return { ...agent, [MODEL_AGENT]: GENERATION };
+}
+
+/** Returns true if the `modelAgent` of another release made `agent`. */
+export function isFromOtherRelease(agent: object): boolean {
+  return MODEL_AGENT in agent && agent[MODEL_AGENT] !== GENERATION;
 }
 
 /** Returns true if `modelAgent` made `agent`. Such an agent reads the history of a thread and the texts of `task.say`. */
