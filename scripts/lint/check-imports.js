@@ -21,7 +21,7 @@ function toPattern(layer) {
   return new RegExp(`^${source}/`);
 }
 
-/** Returns the layer and the feature of a file or of an imported path. A folder stands for its `index`. */
+/** Returns the layer and the feature of a file or of an imported path. A folder counts as its `index`. */
 function locate(path) {
   const name = relative(SOURCE, path).replace(/\.[cm]?[jt]sx?$/, '');
   const layer = PATTERNS.find(({ pattern }) => pattern.test(join(name, 'index/')))?.layer;
