@@ -10,7 +10,7 @@ import { OutsideService } from './outside-service';
 
 const CHOSEN_SDKS = process.env['CADRE_TEST_SDK'];
 /** The nightly workflow repeats these tests with the lowest and the newest SDK. */
-const SDKS = (CHOSEN_SDKS || '1.28.0').split(',');
+const SDKS = (CHOSEN_SDKS || '1.29.0').split(',');
 const MINUTES = 60_000;
 const KEY = 'key-of-the-test';
 const TOPICS = /tides|topic-\d+/;

@@ -28,7 +28,7 @@ interface Members extends Omit<MissingMember, 'name'> {
 }
 
 const REMEDY =
-  'Upgrade Cadre, or install an earlier version of all @temporalio packages. Cadre is tested with 1.24 to 1.28';
+  'Upgrade Cadre, or install an earlier version of all @temporalio packages. Cadre is tested with 1.24 to 1.29';
 const SAMPLE_ACTIVITY = 'sample';
 
 const OF_TIME: readonly Members[] = [

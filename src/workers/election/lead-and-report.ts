@@ -33,15 +33,12 @@ export async function leadAndReport(
     client
       .withDeadline(Date.now() + REPORT_TIME_LIMIT, send)
       .catch((error: unknown) => log.debug('The end of the term was not reported', { error }));
-  // The SDK's cancellation must not abort the requests of the term.
-  await client.withAbortSignal(new AbortController().signal, () =>
-    lead().then(
-      (result) => report(() => client.activity.complete(taskToken, result, options)),
-      (error: unknown) => {
-        log.warn('The term has failed', { error });
-        return report(() => client.activity.fail(taskToken, error, options));
-      },
-    ),
+  await lead().then(
+    (result) => report(() => client.activity.complete(taskToken, result, options)),
+    (error: unknown) => {
+      log.warn('The term has failed', { error });
+      return report(() => client.activity.fail(taskToken, error, options));
+    },
   );
   throw new CompleteAsyncError();
 }

@@ -16,6 +16,7 @@ import { replaceConverter } from '../../util/sdk-internals/sdk-worker';
 import { reportMissingMembers } from '../checks/check-sdk-members';
 import { allowFixedSlots } from '../slots/slot-options';
 import { guardWorkflows } from './guard-workflows';
+import { isolateSignals } from './isolate-signals';
 import type { UnreadableActivities } from './unreadable-activities';
 
 export interface WorkerExtensions extends TemporalExtensions {
@@ -30,7 +31,7 @@ export function extendConnection(
   extensions: WorkerExtensions,
 ): NativeConnection {
   const plugins = new Set<TemporalPlugin>([...(connection.plugins ?? []), ...(extensions.plugins ?? [])]);
-  return withPlugins(connection, [
+  return withPlugins(isolateSignals(connection), [
     optionsPlugin(extensions),
     ...[...plugins].map(workerHooks),
     converterPlugin(extensions),
