@@ -10,7 +10,7 @@ const MINIMUM = [1, 24] as const;
 /** The packages that Cadre loads in every worker. */
 const PACKAGES = ['worker', 'workflow', 'activity', 'client', 'common', 'proto'] as const;
 
-export type SdkPackage = (typeof PACKAGES)[number] | 'testing';
+export type SdkPackage = (typeof PACKAGES)[number];
 
 /** A package of the SDK. `version` is absent if the package is not installed. */
 export interface SdkCopy {
@@ -53,12 +53,9 @@ export function sdkProblem(copies: readonly SdkCopy[]): string | undefined {
   return `Expected version ${expected} of all packages of the Temporal SDK, found ${found.join('; ')}. Run: npm install ${install.join(' ')}`;
 }
 
-/**
- * Does the same as {@link sdkProblem} for all installed packages, including those for tests. One command then
- * fixes all of them.
- */
+/** Does the same as {@link sdkProblem} for all packages that a worker loads. One command then fixes all of them. */
 export function installedSdkProblem(): string | undefined {
-  return sdkProblem([...sdkCopies(), ...sdkCopies(['testing'])]);
+  return sdkProblem(sdkCopies());
 }
 
 /**

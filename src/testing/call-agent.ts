@@ -1,8 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MockActivityEnvironment } from '@temporalio/testing';
-import { DefaultLogger } from '@temporalio/worker';
 import { agentActivity, checkInput, compensateActivity } from '../activities/agent-activity';
 import type { AgentContext } from '../activities/agent-context';
 import { type Answer, readQuestion } from '../activities/questions/ask';
@@ -27,7 +25,9 @@ import type { AgentStores } from '../activities/attempt/run-attempt';
 import { resolveAgents } from '../activities/team/define-team';
 import { LocalSaves, memoryOf } from './save-knowledge';
 import { copyData } from '../util/copy-data';
+import { runInContext } from '../util/sdk-internals/sdk-activity';
 import { openLoneBoard } from './lone-board';
+import { createTestActivity } from './test-activity';
 
 /** Root of the idempotency keys in tests. */
 export const TEST_ROOT = 'test/run';
@@ -232,17 +232,17 @@ async function attempt<Request, Result>(
   { attempt: number = 1, lastCheckpoint, term = 1, signal, ...scope }: CallOptions,
 ): Promise<Result> {
   const details = lastCheckpoint === undefined ? undefined : { checkpoint: lastCheckpoint };
-  const environment = new MockActivityEnvironment(
+  const { context, cancel } = createTestActivity({
+    attempt: number,
     // With a shared id, a retry would get the late result of an unrelated call.
-    { attempt: number, activityId: randomUUID(), heartbeatDetails: details, heartbeatTimeoutMs: 5000 },
-    // Failures are expected in tests, so only errors are logged.
-    { logger: new DefaultLogger('ERROR') },
-  );
-  const cancel = (): void => environment.cancel('CANCELLED');
+    activityId: randomUUID(),
+    heartbeatDetails: details,
+    heartbeatTimeoutMs: 5000,
+  });
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel, { once: true });
   const envelope: Envelope = { root: TEST_ROOT, step: 'step', kind, term, version: 1, ...readScope(scope) };
-  return environment.run(activity, envelope, request);
+  return runInContext(context, (given) => activity(envelope, given), request);
 }
 
 /** Returns the given answers, and asks all other questions. */

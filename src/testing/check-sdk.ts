@@ -2,4 +2,3 @@
 import { checkSdk } from '../client/sdk';
 
 checkSdk();
-checkSdk(['worker', 'testing']);

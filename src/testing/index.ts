@@ -32,3 +32,4 @@ export {
   type WireFormat,
 } from './scripted-model';
 export { TestCadre, type TestCadreOptions } from './test-cadre';
+export type { TestEnvironment } from './test-environment';

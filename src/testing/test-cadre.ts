@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { NativeConnection } from '@temporalio/worker';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
@@ -28,6 +27,7 @@ import { type TemporalExtensions, extensionsIn } from '../storage/temporal-exten
 import { orderBallots } from './ballot-order';
 import { KEEP_TIMERS } from './keep-timers';
 import { withPlugins } from '../client/extensions/extend-client';
+import type { TestEnvironment } from './test-environment';
 import { timeSkippingClient } from './time-skipping-client';
 import { startTimeSkippingServer } from './time-skipping-server';
 import { resolveConfig, workerOptions } from '../assembly/config';
@@ -47,9 +47,10 @@ export interface TestCadreOptions extends Hooks, TemporalExtensions {
   /** Tasks that `client.start` can start by name. Default: none. */
   readonly tasks?: readonly Task[];
   /**
-   * Existing test environment, which the test must tear down. Default: a new one that skips waiting times.
+   * Existing environment, such as a `TestWorkflowEnvironment` of `@temporalio/testing`. The test must tear it down.
+   * Default: a new one that skips waiting times.
    */
-  readonly environment?: TestWorkflowEnvironment;
+  readonly environment?: TestEnvironment;
   /** Budget of all agents together per day (UTC). Default: no limit. */
   readonly budget?: DailyBudget;
   /** Daily budget (UTC) of each tenant, or a function of the tenant that returns it. Default: no limit. */
@@ -71,7 +72,7 @@ const POLL_INTERVAL = 20;
  */
 export class TestCadre {
   private constructor(
-    readonly environment: TestWorkflowEnvironment,
+    readonly environment: TestEnvironment,
     readonly client: CadreClient,
     private readonly tearDown: () => Promise<void>,
   ) {}
@@ -185,17 +186,14 @@ export class TestCadre {
 }
 
 /** Adds the plugin that an environment lacks if the test has created it. A worker applies each plugin once. */
-function workerConnection({
-  nativeConnection,
-  supportsTimeSkipping,
-}: TestWorkflowEnvironment): NativeConnection {
+function workerConnection({ nativeConnection, supportsTimeSkipping }: TestEnvironment): NativeConnection {
   if (!supportsTimeSkipping) return nativeConnection;
   return withPlugins(nativeConnection, [...nativeConnection.plugins, KEEP_TIMERS]);
 }
 
 function withOrderedBallots(
   extensions: TemporalExtensions,
-  { client, supportsTimeSkipping }: TestWorkflowEnvironment,
+  { client, supportsTimeSkipping }: TestEnvironment,
 ): TemporalExtensions {
   if (!supportsTimeSkipping) return extensions;
   const activity = [orderBallots(client), ...(extensions.interceptors?.activity ?? [])];
@@ -215,7 +213,7 @@ function resolveTeam({
  * Starts a Temporal test server that skips waiting times. Never downloads it, since that would exceed the
  * time limit of a test.
  */
-async function timeSkippingEnvironment(): Promise<TestWorkflowEnvironment> {
+async function timeSkippingEnvironment(): Promise<TestEnvironment> {
   const path = await fetchTestServerBinary({
     cacheFolder: cacheFolder(),
     say: () => undefined,

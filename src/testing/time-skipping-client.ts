@@ -9,21 +9,20 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   Client,
   type ClientOptions,
+  type Connection,
+  type TestService,
   type Workflow,
   WorkflowClient,
   type WorkflowResultOptions,
   type WorkflowResultType,
 } from '@temporalio/client';
-import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { addInterceptor } from '../client/extensions/extend-client';
 import { CadreError } from '../core/errors/failures';
 import { msToTs } from '../core/time/sdk-time';
 import { omitUndefined } from '../core/values/omit-undefined';
 import { terminateWhenIdle } from './terminate-when-idle';
+import type { TestEnvironment } from './test-environment';
 import { completeService } from './complete-service';
-
-type TestConnection = TestWorkflowEnvironment['connection'];
-type TestService = NonNullable<TestConnection['testService']>;
 
 /** Length in ms. While an activity runs, a step takes this long in real time. */
 const SHORTEST_STEP = 100;
@@ -36,7 +35,10 @@ const RUNNING = 1;
 const steps = new WeakMap<TestService, Promise<number>>();
 
 /** Returns a client with the options of `environment.client`, or that client itself if the server skips no time. */
-export function timeSkippingClient({ client, supportsTimeSkipping }: TestWorkflowEnvironment): Client {
+export function timeSkippingClient({
+  client,
+  supportsTimeSkipping,
+}: Pick<TestEnvironment, 'client' | 'supportsTimeSkipping'>): Client {
   if (!supportsTimeSkipping) return client;
   // The options already have the effects of the plugins.
   const { loadedDataConverter, plugins, ...options } = client.options;
@@ -45,7 +47,7 @@ export function timeSkippingClient({ client, supportsTimeSkipping }: TestWorkflo
     connection: Object.create(client.connection, {
       plugins: { value: [] },
       workflowService: { value: completeService(client.connection.workflowService) },
-    }) as TestConnection,
+    }) as Connection,
     dataConverter: loadedDataConverter,
   });
   // `extendClient` needs them for a converter that replaces this one.
@@ -102,7 +104,7 @@ class SteppingWorkflowClient extends WorkflowClient {
   }
 
   private get testService(): TestService {
-    return (this.connection as TestConnection).testService as TestService;
+    return (this.connection as Connection).testService as TestService;
   }
 
   /** Returns false on errors, such as an unknown id. The request for the result reports them. */

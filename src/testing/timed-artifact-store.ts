@@ -1,6 +1,6 @@
-import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { TestClock } from '../client/clock';
 import { FileArtifactStore } from '../storage/artifact-store';
+import type { TestEnvironment } from './test-environment';
 
 /** Notes the server's time of each write, because the times of files do not include skipped time. */
 export class TimedArtifactStore extends FileArtifactStore implements TestClock {
@@ -8,7 +8,7 @@ export class TimedArtifactStore extends FileArtifactStore implements TestClock {
 
   constructor(
     folder: string,
-    private readonly environment: TestWorkflowEnvironment,
+    private readonly environment: TestEnvironment,
   ) {
     super(folder);
   }

@@ -1,7 +1,7 @@
 import { checkConnection, sdkCopies, sdkProblem } from '../../src/client/sdk';
 
 const copies = (...versions: readonly (string | undefined)[]) =>
-  (['worker', 'client', 'testing'] as const)
+  (['worker', 'client', 'proto'] as const)
     .slice(0, versions.length)
     .map((name, index) => ({ name, ...(versions[index] === undefined ? {} : { version: versions[index] }) }));
 
@@ -12,7 +12,7 @@ test('the same supported version of all Temporal SDK packages is no problem', ()
 
 test('the problem names the packages that differ and the command that corrects them', () => {
   expect(sdkProblem(copies('1.24.0', '1.24.0', '1.27.0'))).toBe(
-    'Expected version 1.24.0 of all packages of the Temporal SDK, found testing 1.27.0. Run: npm install @temporalio/testing@1.24.0',
+    'Expected version 1.24.0 of all packages of the Temporal SDK, found proto 1.27.0. Run: npm install @temporalio/proto@1.24.0',
   );
 });
 

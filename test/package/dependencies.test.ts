@@ -60,3 +60,15 @@ test('the packages of the AI SDK share their dependencies', () => {
     .map(([place]) => place);
   expect(nested).toEqual([]);
 });
+
+test('the worker is the only required package of the Temporal SDK, so an installation gets one version', () => {
+  const { peerDependenciesMeta } = jest.requireActual<{ peerDependenciesMeta: object }>('../../package.json');
+  const required = Object.keys({ ...dependencies, ...peerDependencies }).filter(
+    (name) => name.startsWith('@temporalio/') && !(name in peerDependenciesMeta),
+  );
+  expect(required).toEqual(['@temporalio/worker']);
+  // Optional peers are installed only because the worker depends on them.
+  const worker = jest.requireActual<Record<Group, object>>('@temporalio/worker/package.json');
+  const optional = Object.keys(peerDependenciesMeta).filter((name) => name.startsWith('@temporalio/'));
+  expect(Object.keys(worker.dependencies)).toEqual(expect.arrayContaining(optional));
+});

@@ -7,7 +7,7 @@ import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
 import { SOAK } from '../support/size';
 
-const SDK = ['worker', 'workflow', 'activity', 'client', 'common', 'proto', 'testing'];
+const SDK = ['worker', 'workflow', 'activity', 'client', 'common', 'proto'];
 const MINUTES = 60_000;
 
 /** Commands that add packages to a project. npm and pnpm install peer dependencies automatically. */
@@ -58,8 +58,8 @@ const { devDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 
   devDependencies: Record<string, string>;
 };
 /** Versions of the SDK that the repository uses. npm's cache has them. */
-const LOCKED_SDK = Object.entries(devDependencies).filter(
-  ([name]) => name.startsWith('@temporalio/') && name !== '@temporalio/envconfig',
+const LOCKED_SDK = Object.entries(devDependencies).filter(([name]) =>
+  SDK.some((one) => name === `@temporalio/${one}`),
 );
 
 let server: DevServer;
@@ -92,10 +92,15 @@ function newProject(manager: string, manifest = {}): InstalledProject {
   return project;
 }
 
-/** Adds Cadre, zod and, if there is a version, the SDK. */
-async function install(project: InstalledProject, manager: string, sdk?: string): Promise<void> {
+/** Adds Cadre, zod and, if there is a version, the SDK's packages `names`. */
+async function install(
+  project: InstalledProject,
+  manager: string,
+  sdk?: string,
+  names = ['worker'],
+): Promise<void> {
   const [command = '', ...args] = MANAGERS[manager] ?? [];
-  const packages = sdk === undefined ? [] : SDK.map((name) => `@temporalio/${name}@${sdk}`);
+  const packages = sdk === undefined ? [] : names.map((name) => `@temporalio/${name}@${sdk}`);
   await project.install(command, ...args, `file:${tarball}`, 'zod@4', ...packages);
 }
 
@@ -132,8 +137,11 @@ describe.each(SOAK ? [...SETUPS, ...SOAK_SETUPS] : SETUPS)(
         await install(project, manager, sdk);
         expect(JSON.parse(await project.cadre('run', '--json'))).toMatchObject({ status: 'completed' });
         await runOwnAgent(project);
+        expect(await project.run(process.execPath, '-p', "typeof require('cadre/testing').TestCadre")).toBe(
+          'function\n',
+        );
         // With pnpm, a project can import only its own dependencies.
-        if (sdk === undefined) await install(project, manager, '1');
+        if (manager === 'pnpm') await install(project, manager, sdk ?? '1', SDK);
         const { workflows } = JSON.parse(await project.cadre('build', '--json')) as { workflows: string };
 
         // In a project of type module, these files would be ES modules.

@@ -3,10 +3,9 @@ import { join } from 'node:path';
 import { ROOT } from '../support/cli';
 import { type InstalledProject, packRepository } from '../support/installed-project';
 
-const { peerDependencies, dependencies, devDependencies } = JSON.parse(
+const { dependencies, devDependencies } = JSON.parse(
   readFileSync(join(ROOT, 'package.json'), 'utf8'),
-) as Record<'peerDependencies' | 'dependencies' | 'devDependencies', Record<string, string>>;
-const SDK_PACKAGES = Object.keys(peerDependencies).filter((name) => name.startsWith('@temporalio/'));
+) as Record<'dependencies' | 'devDependencies', Record<string, string>>;
 
 /** A slow registry or outdated metadata in npm's cache must not fail the test. */
 const NETWORK_FLAGS = ['--prefer-offline=false', '--fetch-retries=4', '--fetch-timeout=120000'];
@@ -44,7 +43,7 @@ export async function installTeam(
   hasWorkspaces: boolean,
 ): Promise<void> {
   const { tarball } = await packRepository(project);
-  const packages = [tarball, `zod@${dependencies['zod']}`, ...SDK_PACKAGES.map((name) => `${name}@${sdk}`)];
+  const packages = [tarball, `zod@${dependencies['zod']}`, `@temporalio/worker@${sdk}`];
   if (hasWorkspaces) packages.push(`just-bash@${devDependencies['just-bash']}`);
   await project.install(
     'npm',

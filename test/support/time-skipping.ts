@@ -1,5 +1,5 @@
-import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { cacheFolder } from '../../src/storage/folders';
+import type { TestEnvironment } from '../../src/testing/test-environment';
 import { startTimeSkippingServer } from '../../src/testing/time-skipping-server';
 import { fetchTestServerBinary } from '../../src/workers/local-server';
 
@@ -8,7 +8,7 @@ import { fetchTestServerBinary } from '../../src/workers/local-server';
  * environment per test file, and stop it in `afterAll`. Uses the binary in CADRE_TEST_SERVER_BINARY or in the
  * cache.
  */
-export async function createTimeSkippingEnvironment(): Promise<TestWorkflowEnvironment> {
+export async function createTimeSkippingEnvironment(): Promise<TestEnvironment> {
   const path = await fetchTestServerBinary({
     cacheFolder: cacheFolder(),
     say: () => undefined,

@@ -4,7 +4,9 @@ import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';
 import { taskAccount } from '../../src/core/budget/budget';
 import { modelAgent } from '../../src';
+import { cacheFolder } from '../../src/storage/folders';
 import { TestCadre, callAgent } from '../../src/testing';
+import { fetchTestServerBinary } from '../../src/workers/local-server';
 import { modelOfFile } from '../models/scripted';
 import { agent, step } from '../support/agents';
 
@@ -17,6 +19,14 @@ const shout = defineAgent({
   output: z.object({ text: z.string() }),
   act: ({ text }) => ({ text: text.toUpperCase() }),
 });
+
+const late = agent(
+  'late',
+  (_input, { attempt }) => (attempt === 1 ? Promise.reject(new Error('not yet')) : null),
+  {
+    policy: { retry: { initialInterval: '1 day' } },
+  },
+);
 
 describe('callAgent', () => {
   test('returns the typed output', async () => {
@@ -119,13 +129,7 @@ describe('TestCadre', () => {
           },
           { policy: { retry: { maximumAttempts: 5, initialInterval: '1 day' } } },
         ),
-        agent(
-          'late',
-          (_input, { attempt }) => (attempt === 1 ? Promise.reject(new Error('not yet')) : null),
-          {
-            policy: { retry: { initialInterval: '1 day' } },
-          },
-        ),
+        late,
         modelAgent({
           name: 'capped',
           description: 'has a daily budget',
@@ -199,7 +203,6 @@ describe('TestCadre', () => {
 
   test('can use the caller’s own environment, and leaves it running', async () => {
     const { environment } = cadre;
-    expect(environment).toBeInstanceOf(TestWorkflowEnvironment);
     const other = await TestCadre.create({ agents: [shout], environment });
     const { outputs } = await other.run({
       goal: 'shout',
@@ -209,5 +212,24 @@ describe('TestCadre', () => {
     await other.close();
     const { outputs: still } = await cadre.run({ goal: 'pool', plan: { steps: [step('a', 'pooled')] } });
     expect(still).toEqual({ a: 'in the pool' });
+  });
+
+  test('skips time in an environment of @temporalio/testing', async () => {
+    const path = await fetchTestServerBinary({
+      cacheFolder: cacheFolder(),
+      say: () => undefined,
+      atHand: true,
+    });
+    const environment = await TestWorkflowEnvironment.createTimeSkipping({
+      server: { executable: { type: 'existing-path', path }, startupTimeout: '1 minute' },
+    });
+    try {
+      const start = await environment.currentTimeMs();
+      const other = await TestCadre.create({ agents: [late], environment });
+      await other.run({ goal: 'wait', plan: { steps: [step('a', 'late')] } }).finally(() => other.close());
+      expect((await environment.currentTimeMs()) - start).toBeGreaterThanOrEqual(DAY);
+    } finally {
+      await environment.teardown();
+    }
   });
 });

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { WorkflowHandle } from '@temporalio/client';
-import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { taskQueue } from '../../src/core/naming/names';
 import { TestCadre } from '../../src/testing';
+import type { TestEnvironment } from '../../src/testing/test-environment';
 import { timeSkippingClient } from '../../src/testing/time-skipping-client';
 import { BUNDLED, ownWorkflowBundle } from '../../src/workers/bundle/own-bundle';
 import { until } from '../support/cli';
@@ -75,7 +75,7 @@ test('this also holds in an environment that the test has created', async () => 
   const nativeConnection = await NativeConnection.connect({ address: team.environment.address });
   const environment = Object.create(team.environment, {
     nativeConnection: { value: nativeConnection },
-  }) as TestWorkflowEnvironment;
+  }) as TestEnvironment;
   const other = await TestCadre.create({ agents: [], workflowsPath, activities, environment });
   try {
     const handle = await start('cancelTimer', [1000, 1500], other);

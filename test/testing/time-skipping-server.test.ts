@@ -10,7 +10,6 @@ import { TemporaryFolder } from '../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
 
-/** Writes a start script with the name that the Java server has. */
 function writeScript(commands: string): string {
   const path = folder.write('run.sh', `#!/bin/sh\n${commands}\n`);
   chmodSync(path, 0o755);
@@ -20,7 +19,7 @@ function writeScript(commands: string): string {
 const findServer = (): Promise<string> =>
   fetchTestServerBinary({ cacheFolder: cacheFolder(), say: () => undefined, atHand: true });
 
-test('a Java server may take longer to start than the 5 s of the SDK, and ends with its environment', async () => {
+test('a server may take more than 5 s to start, and ends with its environment', async () => {
   const real = await findServer();
   const environment = await startTimeSkippingServer(writeScript(`sleep 6\nexec "${real}" "$@"`));
   const port = Number(environment.address.split(':')[1]);
@@ -33,7 +32,7 @@ test('a Java server may take longer to start than the 5 s of the SDK, and ends w
   expect(await probe(port)).toEqual({ kind: 'nothing' });
 });
 
-test('a Java server gets another port if a program takes the first one', async () => {
+test('a server gets another port if a program takes the first one', async () => {
   const script = writeScript(
     `cd "\${0%/*}"\necho "$1" >> ports\nuntil [ -f taken ]; do sleep 0.1; done\nexec "${await findServer()}" "$@"`,
   );
@@ -53,7 +52,7 @@ test('a Java server gets another port if a program takes the first one', async (
   }
 });
 
-test('a Java server that ends at its start is reported at once', async () => {
+test('a server that ends at its start is reported at once', async () => {
   await expect(startTimeSkippingServer(writeScript('exit 1'))).rejects.toMatchObject({
     type: 'ServerUnavailable',
     message: expect.stringMatching(/ended at its start\. Run `.*run\.sh \d+`/) as string,

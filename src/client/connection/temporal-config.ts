@@ -1,6 +1,6 @@
 /**
  * Reads the connection settings for Temporal from `TEMPORAL_*` variables and `temporal.toml`, as Temporal's
- * own CLI does. Temporal's package for this task depends on another version of the SDK.
+ * own CLI does. `@temporalio/envconfig` pins an older `@temporalio/common`, so it would bring a mix of versions.
  */
 import { readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';

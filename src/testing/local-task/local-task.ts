@@ -1,6 +1,4 @@
 /** Prepares a task of the configuration for runs in the test process. `callTask` and `crashTest` share it. */
-import { MockActivityEnvironment } from '@temporalio/testing';
-import { DefaultLogger } from '@temporalio/worker';
 import { agentsByName } from '../../activities/definition/agents-by-name';
 import type { AgentContext } from '../../activities/agent-context';
 import { ASK_BEFORE_ACT } from '../../activities/attempt/approve-replacement';
@@ -36,6 +34,7 @@ import { storeFiles } from '../../storage/store-file';
 import { warnOfIgnored } from '../../util/warn-of-options';
 import { type LoadedConfig, importConfig, resolveConfig } from '../../assembly/config';
 import { type CallOptions, TEST_ROOT, answering } from '../call-agent';
+import { createTestActivity } from '../test-activity';
 import { MemoryRecord } from './memory-record';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
 import { Isolation } from '../../activities/local-run/isolation';
@@ -158,8 +157,7 @@ export class LocalTask {
         budgets: accounts && new Budgets(accounts, config.budget, undefined, config.tenantBudget),
       }),
     );
-    // Failures are expected in tests, so only errors are logged.
-    const { context: host } = new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') });
+    const { context: host } = createTestActivity();
     const common = {
       host,
       task: 'test',

@@ -20,7 +20,10 @@ export function findActivity(): Context | undefined {
 }
 
 /** Returns a context for work that runs inside the activity `host`. */
-export function makeNestedContext(host: Context, nested: NestedContext): Context {
+export function makeNestedContext(
+  host: Pick<Context, 'cancelled' | 'log' | 'metricMeter'>,
+  nested: NestedContext,
+): Context {
   const { info, signal, onHeartbeat, cancellation } = nested;
   const { cancelled, log, metricMeter } = host;
   return new Context(info, cancelled, signal, onHeartbeat, undefined, log, metricMeter, cancellation);

@@ -1,11 +1,10 @@
 import { chmod, readdir } from 'node:fs/promises';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { sdkVersion } from '../../client/sdk';
+import { type SdkServer, makeDownloadArguments } from '../../util/sdk-internals/sdk-ephemeral-server';
 import { type Environment, runCommand } from './run-command';
 import { installAt } from './install-methods';
-
-/** `createLocal` downloads the dev server, `createTimeSkipping` the test server. */
-export type SdkServer = 'createLocal' | 'createTimeSkipping';
 
 export interface SdkDownloadOptions {
   readonly environment: Environment;
@@ -14,18 +13,6 @@ export interface SdkDownloadOptions {
 
 const NO_PROGRESS = 15_000;
 const LONGEST = 600_000;
-
-/**
- * Script that downloads a server in a separate process. In this process, the SDK's download could not be
- * cancelled and would configure the SDK's runtime. Arguments: the testing package, the kind of server, the
- * folder.
- */
-const PROGRAM = `
-const [, testing, kind, downloadDir] = process.argv;
-require(testing).TestWorkflowEnvironment[kind]({ server: { executable: { type: 'cached-download', downloadDir } } })
-  .then((environment) => environment.teardown())
-  .then(() => process.exit(0), (error) => { console.log(error.message); process.exit(1); });
-`;
 
 /**
  * Downloads a server to `target` with the SDK. Gives up after 15 s without progress. Throws an Error with a
@@ -37,7 +24,8 @@ export async function downloadWithSdk(
   options: SdkDownloadOptions,
 ): Promise<string> {
   return installAt(target, async (folder) => {
-    const args = ['-e', PROGRAM, require.resolve('@temporalio/testing'), kind, folder];
+    // In this process, the download could not be cancelled, and would configure the SDK's runtime.
+    const args = makeDownloadArguments(kind, folder, sdkVersion());
     const watch = { interval: 500, check: progressOf(folder) };
     try {
       await runCommand(process.execPath, args, { ...options, timeout: LONGEST, watch });

@@ -184,7 +184,7 @@ export function isOlder(version: string, than: string): boolean {
 async function download(target: string, options: BinaryOptions): Promise<string> {
   options.say('Downloading a Temporal server. This happens once (about 50 MB, usually under a minute).');
   const environment = options.environment ?? process.env;
-  return (options.download ?? downloadWithSdk)('createLocal', target, {
+  return (options.download ?? downloadWithSdk)('dev-server', target, {
     environment,
     signal: options.signal,
   });

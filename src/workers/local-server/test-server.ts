@@ -12,7 +12,7 @@ import { pollUntil, within } from '../../util/waiting';
 
 const JAVA_SERVER_VERSION = '1.38.0';
 const JAVA_MAIN_CLASS = 'io.temporal.testserver.TestServer';
-export const JAVA_START_SCRIPT = 'run.sh';
+const JAVA_START_SCRIPT = 'run.sh';
 const MAVEN_TIMEOUT = 10 * 60_000;
 const ARCHIVE_TIMEOUT = 20_000;
 
@@ -25,9 +25,7 @@ const QUICK_START = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xshare:aut
 /**
  * Returns the path of a time-skipping Temporal test server. Uses the one that `CADRE_TEST_SERVER_BINARY`
  * names. Otherwise tries in this order: the cache folder, the SDK's download, and the Java server from Maven
- * Central. Pass the path to
- * `TestWorkflowEnvironment.createTimeSkipping({ server: { executable: { type: 'existing-path', path } } })`.
- * Throws ServerUnavailable with the reason for each attempt.
+ * Central. Throws ServerUnavailable with the reason for each attempt.
  */
 export async function fetchTestServerBinary(options: BinaryOptions): Promise<string> {
   const environment = options.environment ?? process.env;
@@ -89,7 +87,7 @@ async function download(target: string, options: BinaryOptions, environment: Env
   options.say(
     'Downloading a Temporal test server. This happens once (about 100 MB, usually under a minute).',
   );
-  return (options.download ?? downloadWithSdk)('createTimeSkipping', target, {
+  return (options.download ?? downloadWithSdk)('time-skipping', target, {
     environment,
     signal: options.signal,
   });

@@ -2,7 +2,6 @@
 // `kills.long.test.ts` has other faults, and tasks that wait in the meantime.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
 import { TemporalBreakers } from '../../../src/client/breaker/breakers';
 import type { BreakerState } from '../../../src/core/breaker/breaker';
@@ -175,7 +174,7 @@ describe('a breaker that continues in a new run under load', () => {
 test('a breaker that was closed and idle for ten minutes ends, and the next report starts it again', async () => {
   installRuntime('ERROR');
   const cadre = `quiet-${randomUUID().slice(0, 8)}`;
-  const environment: TestWorkflowEnvironment = await createTimeSkippingEnvironment();
+  const environment = await createTimeSkippingEnvironment();
   const worker = await Worker.create({
     connection: environment.nativeConnection,
     taskQueue: breakersQueue(cadre),

@@ -1,6 +1,6 @@
 /** Checks of `cadre doctor` on the installed packages. */
 import { buildId } from '../../../workers/build-id';
-import { installedSdkProblem, sdkCopies, sdkProblem, sdkVersion } from '../../../client/sdk';
+import { installedSdkProblem, sdkVersion } from '../../../client/sdk';
 import { builtBundle } from '../../../workers/bundle/workflow-bundle';
 import { type Finding, ok } from './finding';
 
@@ -18,8 +18,7 @@ export function checkNode(): Finding {
 export function checkTemporalSdk(): Finding {
   const problem = installedSdkProblem();
   if (problem === undefined) return checkSdkVersion(sdkVersion());
-  const kind = sdkProblem(sdkCopies()) === undefined ? 'warning' : 'failed';
-  return { check: 'SDK', kind, message: problem };
+  return { check: 'SDK', kind: 'failed', message: problem };
 }
 
 export function checkSdkVersion(version: string): Finding {
