@@ -8,12 +8,10 @@ import { CadreClient } from '../../src/assembly/cadre-client';
 import { CadreWorker } from '../../src/assembly/cadre-worker';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { connect } from '../../src/client/connection/connection';
-import { sdkVersion } from '../../src/client/sdk';
 import { DEFAULT_LEASE } from '../../src/core/election/election';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { installRuntime } from '../../src/workers/runtime';
-import { isOlder } from '../../src/workers/local-server';
 import { agent, step } from '../support/agents';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
@@ -124,21 +122,18 @@ test.concurrent("a leader renews its lease after the SDK has cancelled the term'
   await expect(until(() => termAge() > SDK_TIMEOUT + DEFAULT_LEASE + 1000)).resolves.toBeUndefined();
 });
 
-(isOlder(sdkVersion(), '1.29') ? test.skip : test.concurrent)(
-  "a cancellation still aborts the requests of the SDK's activity client",
-  async () => {
-    const team = await startTeam('activity-client', false);
-    const called = Promise.withResolvers<void>();
-    const refusal = Promise.withResolvers<unknown>();
-    const task = await team.start(async ({ signal }) => {
-      const { workflowService } = getClient();
-      await workflowService.getSystemInfo({});
-      called.resolve();
-      await once(signal, 'abort');
-      await workflowService.getSystemInfo({}).then(refusal.resolve, refusal.resolve);
-    });
-    await called.promise;
-    await task.cancel();
-    expect(isGrpcCancelledError(await refusal.promise)).toBe(true);
-  },
-);
+test.concurrent("a cancellation still aborts the requests of the SDK's activity client", async () => {
+  const team = await startTeam('activity-client', false);
+  const called = Promise.withResolvers<void>();
+  const refusal = Promise.withResolvers<unknown>();
+  const task = await team.start(async ({ signal }) => {
+    const { workflowService } = getClient();
+    await workflowService.getSystemInfo({});
+    called.resolve();
+    await once(signal, 'abort');
+    await workflowService.getSystemInfo({}).then(refusal.resolve, refusal.resolve);
+  });
+  await called.promise;
+  await task.cancel();
+  expect(isGrpcCancelledError(await refusal.promise)).toBe(true);
+});

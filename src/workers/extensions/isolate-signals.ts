@@ -25,7 +25,9 @@ export function isolateSignals(connection: NativeConnection): NativeConnection {
     const send: SendRequest = (method, request, callback) => {
       const sendNow = async (): Promise<void> => service.rpcImpl?.(method, request, callback);
       const signal = signals.getStore();
-      (signal === undefined ? sendNow() : connection.withAbortSignal(signal, sendNow)).catch(callback);
+      const sending = signal === undefined ? sendNow() : connection.withAbortSignal(signal, sendNow);
+      // oxlint-disable-next-line promise/no-callback-in-promise -- protobufjs takes errors only through its callback.
+      sending.catch(callback);
     };
     Object.defineProperty(view, name, { value: Object.create(service, { rpcImpl: { value: send } }) });
   }

@@ -62,7 +62,7 @@ test.each([
   changeActivator((activator) => (activator['registeredActivityNames'] = names));
   await expect(stage.worker(KEYS)).rejects.toMatchObject({
     type: 'SdkMismatch',
-    message: `Version ${sdkVersion()} of the Temporal SDK lacks \`Activator.registeredActivityNames\`, so workflows cannot hide user text in ids, or run hooks. Upgrade Cadre, or install an earlier version of all @temporalio packages. Cadre is tested with 1.24 to 1.28`,
+    message: `Version ${sdkVersion()} of the Temporal SDK lacks \`Activator.registeredActivityNames\`, so workflows cannot hide user text in ids, or run hooks. Upgrade Cadre, or install an earlier version of all @temporalio packages. Cadre is tested with 1.24 to 1.29`,
   });
 });
 
