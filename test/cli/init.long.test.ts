@@ -103,8 +103,8 @@ test('cadre init writes a self-contained project if Cadre is not installed', asy
     expect(manifest).toHaveProperty('dependencies.cadre', `file:${tarballName()}`);
     expect(manifest).toHaveProperty('dependencies.zod');
     const { version } = require('@temporalio/worker/package.json') as { version: string };
-    for (const name of ['worker', 'client'])
-      expect(manifest).toHaveProperty(['dependencies', `@temporalio/${name}`], version);
+    expect(manifest).toHaveProperty(['dependencies', '@temporalio/worker'], version);
+    expect(JSON.stringify(manifest).match(/@temporalio\//g)).toHaveLength(1);
     // `npx tsc` would otherwise install an unrelated package.
     expect(manifest).toHaveProperty('devDependencies.typescript');
     expect(manifest).toHaveProperty(['devDependencies', '@types/node']);

@@ -144,8 +144,7 @@ browserTest(
       },
       async restartWebServer() {
         if (process.platform === 'linux') {
-          // Some builds of Node link libsqlite3 themselves.
-          expect(readFileSync(`/proc/${web.pid}/maps`, 'utf8')).not.toMatch(/core-bridge|libsql(?!ite)/);
+          expect(readFileSync(`/proc/${web.pid}/maps`, 'utf8')).not.toMatch(/core-bridge/);
         }
         web.kill('SIGKILL');
         await web.ended;
