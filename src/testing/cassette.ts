@@ -9,7 +9,6 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
-import { resolve as resolvePath } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { inputInvalid } from '../core/errors/failures';
 import { canonicalJson } from '../core/values/json';
@@ -34,13 +33,10 @@ import { refuseUnknownOptions } from '../core/errors/ignored-options';
 
 const MODES = ['replay', 'record', 'auto', 'upgrade'] as const;
 
-/** The files of earlier versions that have caused a warning. */
-const warned = new Set<string>();
-
 /**
  * `replay` uses only the file. `record` sends all requests to the provider and replaces the file. `auto`
  * replays recorded requests, and records new ones if there is an API key. `upgrade` replays a file of 0.7.0 or
- * earlier without a key, and rewrites it so that it notices changed prompts.
+ * earlier without a key, and rewrites it so that it matches the requests of this version.
  */
 export type CassetteMode = (typeof MODES)[number];
 
@@ -123,7 +119,6 @@ export class Cassette {
     const mode = modeOf(options.mode ?? (process.env['CADRE_CASSETTES'] || 'replay'));
     const { ignore = [] } = options;
     const tape = await Tape.open(path, ignore, mode);
-    if (tape.isEarlier && mode !== 'upgrade') warnOfEarlier(path);
     const access = {
       openai: Cassette.readAccess('openai'),
       anthropic: Cassette.readAccess('anthropic'),
@@ -280,31 +275,20 @@ function missOf(request: RecordedRequest, why: string, nearest?: Nearest): Casse
 }
 
 const AGAIN = 'Record again with CADRE_CASSETTES=record';
+const UPGRADE =
+  'The cassette has recordings of Cadre 0.7.0 or earlier. Run its tests once with CADRE_CASSETTES=upgrade, which needs no key';
 
-const UPGRADE = 'run its tests once with CADRE_CASSETTES=upgrade, which needs no key';
-
-function warnOfEarlier(path: string): void {
-  if (warned.has(resolvePath(path))) return;
-  warned.add(resolvePath(path));
-  process.emitWarning(
-    `The cassette ${path} is from Cadre 0.7.0 or earlier, so it notices only some changes of prompts. Before you change one, ${UPGRADE}`,
-    { code: 'CADRE_EARLIER_CASSETTE' },
-  );
-}
-
-function describeMiss({ name, hasSkippedRecordings }: Tape, nearest: Nearest | undefined): string {
+function describeMiss({ name, needsUpgrade }: Tape, nearest: Nearest | undefined): string {
   if (nearest === undefined) return `${name} has no recordings. ${AGAIN}`;
   const { number, part, difference } = nearest;
+  const fix = needsUpgrade ? UPGRADE : AGAIN;
   if (difference === undefined) {
-    return `${name} has this request fewer times than it was sent; the last one is recording ${number}. ${AGAIN}`;
+    return `${name} has this request fewer times than it was sent; the last one is recording ${number}. ${fix}`;
   }
   const { at, recorded, asked } = difference;
-  const skipped = hasSkippedRecordings
-    ? `. Some recordings are not upgraded yet: if one is missing, ${UPGRADE}`
-    : '';
   return (
     `${name} does not have this request. It differs from recording ${number} in ${part}. First difference at ` +
-    `${at === '' ? 'the body' : at}: recorded ${recorded}, requested ${asked}. ${AGAIN}${skipped}`
+    `${at === '' ? 'the body' : at}: recorded ${recorded}, requested ${asked}. ${fix}`
   );
 }
 

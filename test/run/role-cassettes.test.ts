@@ -10,12 +10,12 @@ import { connectModels } from '../released/cassettes/scenarios';
 
 const folder = TemporaryFolder.ofEachTest();
 
-test('a cassette of 0.4.0 replays a spoiled ballot without its repairs, and an arbiter without its input', async () => {
+test('a cassette of 0.4.0 upgrades with a spoiled ballot without its repairs, and an arbiter without its input', async () => {
   const packed = readFileSync(join(__dirname, '../released/cassettes/d0d9f378.json.gz'));
   const recorded = JSON.parse(gunzipSync(packed).toString()) as Record<string, string>;
   // The recorded "Wait." is valid today.
   const text = recorded['voters and an arbiter, openai/gpt-5-mini']?.replace('Wait.', 'Perhaps') ?? '';
-  const cassette = await Cassette.open(folder.write('cassette.json', text), { mode: 'replay' });
+  const cassette = await Cassette.open(folder.write('cassette.json', text), { mode: 'upgrade' });
   connectModels(cassette);
   const output = z.object({ choice: z.string(), reason: z.string() });
   const helper = { description: 'Helps', instructions: 'Help.', output };

@@ -249,23 +249,34 @@ describe('a cassette of an earlier version', () => {
     downgradeCassette(path);
   }
 
-  test('gives the reply to the most similar request, and warns once', async () => {
+  /** Runs `check` in the upgrade, and again with the upgraded file. */
+  async function upgradeAndReplay(check: (cassette: Cassette) => Promise<void>): Promise<void> {
+    for (const mode of ['upgrade', 'replay'] as const) {
+      const cassette = await replaying({ mode });
+      await check(cassette);
+      await cassette.close();
+    }
+  }
+
+  test.each(['replay', 'auto'] as const)(
+    'matches only an identical request in the mode %s, and a miss names the upgrade',
+    async (mode) => {
+      await recordEarlier('Say: One?', 'Two?');
+      const cassette = await replaying({ mode });
+      expect(await ask('Two?')).toBe('answer 2');
+      await expect(ask('One?')).rejects.toThrow('Run its tests once with CADRE_CASSETTES=upgrade');
+      await expect(cassette.close()).rejects.toThrow('CADRE_CASSETTES=upgrade');
+    },
+  );
+
+  test('gives the reply to the most similar request in its upgrade', async () => {
     await recordEarlier('Say: From Rome to Oslo?', 'Say: From Oslo to Rome?');
-    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    try {
-      await (await replaying()).close();
-      const replay = await replaying();
+    await upgradeAndReplay(async () => {
       expect([await ask('From Oslo to Rome?'), await ask('From Rome to Oslo?')]).toEqual([
         'answer 2',
         'answer 1',
       ]);
-      await replay.close();
-      expect(warn.mock.calls).toEqual([
-        [expect.stringContaining('CADRE_CASSETTES=upgrade'), { code: 'CADRE_EARLIER_CASSETTE' }],
-      ]);
-    } finally {
-      warn.mockRestore();
-    }
+    });
   });
 
   test.each(['replay', 'upgrade'] as const)('misses a changed input in the mode %s', async (mode) => {
@@ -283,7 +294,7 @@ describe('a cassette of an earlier version', () => {
     expect(await ask('One?')).toBe('answer 1');
     await first.close();
     const partial = await replaying();
-    await expect(ask('Two?')).rejects.toThrow('not upgraded yet');
+    await expect(ask('Two?')).rejects.toThrow('CADRE_CASSETTES=upgrade');
     await expect(partial.close()).rejects.toThrow('does not have this request');
     const second = await replaying({ mode: 'upgrade' });
     expect(await ask('Two?')).toBe('answer 2');
@@ -328,10 +339,10 @@ describe('a cassette of an earlier version', () => {
     await (await post(record, body)).text();
     await record.close();
     downgradeCassette(path);
-    const replay = await replaying();
-    const { output } = await callAgent(modelAgent({ ...asker, model: 'openai/own' }), 'Hello?');
-    expect(output).toBe('ok');
-    await replay.close();
+    await upgradeAndReplay(async () => {
+      const { output } = await callAgent(modelAgent({ ...asker, model: 'openai/own' }), 'Hello?');
+      expect(output).toBe('ok');
+    });
   });
 
   test.each(['openai/own', 'anthropic/own'])('answers the recovery check of %s with yes', async (model) => {
@@ -350,7 +361,7 @@ describe('a cassette of an earlier version', () => {
     );
     await record.close();
     downgradeCassette(path);
-    for (const mode of ['replay', 'upgrade', 'replay'] as const) {
+    for (const mode of ['upgrade', 'replay'] as const) {
       const replay = await replaying({ mode });
       const { output } = await callAgent(modelAgent({ ...asker, model, tools: { book } }), 'Book');
       expect(output).toBe('The Bellavista.');
@@ -365,10 +376,10 @@ describe('a cassette of an earlier version', () => {
     await callAgent(agent, 'Check: One moment.Rome');
     await record.close();
     downgradeCassette(path);
-    const replay = await replaying();
-    const { output } = await callAgent(agent, 'Where?');
-    expect((await callAgent(agent, `Check: ${output}`)).output).toBe('Rome');
-    await replay.close();
+    await upgradeAndReplay(async () => {
+      const { output } = await callAgent(agent, 'Where?');
+      expect((await callAgent(agent, `Check: ${output}`)).output).toBe('Rome');
+    });
   });
 
   test.each(['openai/row', 'anthropic/row'])(
@@ -384,9 +395,9 @@ describe('a cassette of an earlier version', () => {
       await send(() => undefined);
       await record.close();
       downgradeCassette(path);
-      const replay = await replaying();
-      expect((await send('ifRequired')).content).toMatchObject([{ text: 'ok' }]);
-      await replay.close();
+      await upgradeAndReplay(async () => {
+        expect((await send('ifRequired')).content).toMatchObject([{ text: 'ok' }]);
+      });
     },
   );
 
@@ -411,10 +422,10 @@ describe('a cassette of an earlier version', () => {
     for (const { request } of file.exchanges) request.body['response_format'] = format;
     writeFileSync(path, JSON.stringify(file));
     downgradeCassette(path);
-    const replay = await replaying();
-    process.env['CADRE_MODEL_URL'] = replay.compatible;
-    expect((await callAgent(agent, 'Where?')).output).toEqual({ city: 'Rome' });
-    await replay.close();
+    await upgradeAndReplay(async (cassette) => {
+      process.env['CADRE_MODEL_URL'] = cassette.compatible;
+      expect((await callAgent(agent, 'Where?')).output).toEqual({ city: 'Rome' });
+    });
   });
 
   test("can answer OpenAI's Responses API with recordings that ask for any JSON", async () => {
@@ -432,9 +443,9 @@ describe('a cassette of an earlier version', () => {
     for (const { request } of file.exchanges) request.body.text.format = { type: 'json_object' };
     writeFileSync(path, JSON.stringify(file));
     downgradeCassette(path);
-    const replay = await replaying();
-    expect((await callAgent(agent, 'Where?')).output).toEqual({ town: 'Rome' });
-    await replay.close();
+    await upgradeAndReplay(async () => {
+      expect((await callAgent(agent, 'Where?')).output).toEqual({ town: 'Rome' });
+    });
   });
 });
 

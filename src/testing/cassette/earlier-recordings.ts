@@ -1,6 +1,6 @@
 /**
- * Finds the reply among recordings of 0.7.0 and earlier. They do not show which texts were Cadre's own, so the most
- * similar request counts, if the cassette has the user's words.
+ * Finds the reply among recordings of 0.7.0 and earlier, in the mode `upgrade`. They do not show which texts were
+ * Cadre's own, so the most similar request counts, if the cassette has the user's words.
  */
 import { isRecord, parseJson, valueAt } from '../../core/values/json';
 import type { RecordedRequest } from './exchange';

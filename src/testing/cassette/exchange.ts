@@ -34,7 +34,7 @@ const exchangeSchema = z.object({
   }),
 });
 
-/** Format of the file. `cassette` is 1 if 0.7.0 or an earlier version has created the file, until it is upgraded. */
+/** Format of the file. `cassette` is 1 in the files of 0.7.0 and earlier. */
 export const fileSchema = z.object({ cassette: z.literal([1, 2]), exchanges: z.array(exchangeSchema) });
 
 export type CassetteFile = z.infer<typeof fileSchema>;

@@ -7,7 +7,7 @@ import { type AnyAgent, defineAgent, defineTeam, generate, modelAgent } from '..
 import { warnOfMissingInputs } from '../../../src/activities/election/warn-of-roster';
 import { toolInput } from '../../../src/models/delegation/tool-input';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
-import { Cassette } from '../../../src/testing/cassette';
+import { Cassette, type CassetteMode } from '../../../src/testing/cassette';
 import { downgradeCassette } from '../../support/earlier-cassette';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { callScripted, modelOfFile } from '../scripted';
@@ -132,7 +132,7 @@ describe.each([
   'anthropic/claude-sonnet-4-0',
   'compatible/local',
 ])('a cassette of %s', (name) => {
-  async function play(mode: 'record' | 'replay', output: StandardSchemaV1, agents: AnyAgent[] = []) {
+  async function play(mode: CassetteMode, output: StandardSchemaV1, agents: AnyAgent[] = []) {
     const cassette = await Cassette.open(join(folder.path, 'cassette.json'), { mode });
     const { openai, anthropic, compatible } = cassette;
     const urls = { OPENAI_BASE_URL: openai, ANTHROPIC_BASE_URL: anthropic, CADRE_MODEL_URL: compatible };
@@ -145,10 +145,11 @@ describe.each([
     }
   }
 
-  test.each([0, 1])('without schemas still replays, with %d delegates', async (count) => {
+  test.each([0, 1])('without schemas upgrades and replays, with %d delegates', async (count) => {
     await play('record', opaque, [makeHotel(opaque)].slice(0, count));
     downgradeCassette(join(folder.path, 'cassette.json'));
-    expect(await play('replay', stay, [makeHotel(stay)].slice(0, count))).toEqual({ nights: 2 });
+    for (const mode of ['upgrade', 'replay'] as const)
+      expect(await play(mode, stay, [makeHotel(stay)].slice(0, count))).toEqual({ nights: 2 });
   });
 
   test('with a Zod 3 schema fails after the schema changes', async () => {

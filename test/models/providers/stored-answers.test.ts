@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { defineAgent } from '../../../src/activities/define-agent';
 import { modelAgent } from '../../../src/models/model-agent';
 import { callAgent } from '../../../src/testing/call-agent';
-import { Cassette } from '../../../src/testing/cassette';
+import { Cassette, type CassetteMode } from '../../../src/testing/cassette';
 import { ScriptedModel } from '../../../src/testing/scripted-model';
 import { downgradeCassette } from '../../support/earlier-cassette';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -127,17 +127,17 @@ test('a refusal that a repair does not end fails the call', async () => {
 });
 
 describe('a cassette of an earlier version', () => {
-  const open = (mode: 'record' | 'replay') => Cassette.open(join(folder.path, 'cassette.json'), { mode });
+  const open = (mode: CassetteMode) => Cassette.open(join(folder.path, 'cassette.json'), { mode });
 
-  test('with references to stored answers still replays', async () => {
-    for (const mode of ['record', 'replay'] as const) {
+  test('with references to stored answers upgrades and replays', async () => {
+    for (const mode of ['record', 'upgrade', 'replay'] as const) {
       const cassette = await open(mode);
       const messages: ModelMessage[] = [];
       for (const _turn of [1, 2, 3])
         await (mode === 'record' ? plainTurn : turn)(gpt('any', 'openai', cassette.openai), messages);
       await cassette.close();
       expect(JSON.stringify(messages.at(-1))).toContain('answer 3');
-      downgradeCassette(join(folder.path, 'cassette.json'));
+      if (mode === 'record') downgradeCassette(join(folder.path, 'cassette.json'));
     }
     expect(JSON.stringify(lastBody())).toContain('item_reference');
   });

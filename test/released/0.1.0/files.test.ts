@@ -66,7 +66,7 @@ describe('files of this release', () => {
   });
 
   test('a cassette answers what the present agent asks', async () => {
-    const cassette = await Cassette.open(file('files/clerk.json'), { mode: 'replay' });
+    const cassette = await Cassette.open(file('files/clerk.json'), { mode: 'upgrade' });
     Object.assign(process.env, { OPENAI_BASE_URL: cassette.openai, OPENAI_API_KEY: 'any' });
     const called = await callAgent(
       clerk,

@@ -1,10 +1,12 @@
-// Replays a cassette that the release has recorded.
+// Upgrades and replays a cassette that the release has recorded.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cassette, callAgent } from 'cadre/testing';
+import { Cassette, type CassetteMode, callAgent } from 'cadre/testing';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { auditor, clerk, concierge } from './team/agents';
 
 const folder = new TemporaryFolder();
+const path = folder.write('cassette.json', readFileSync(join(__dirname, 'cassette.json'), 'utf8'));
 const environment = { ...process.env };
 
 afterAll(() => {
@@ -12,8 +14,8 @@ afterAll(() => {
   folder.remove();
 });
 
-test('a cassette of the release answers all calls, with thinking blocks and a last allowed call', async () => {
-  const cassette = await Cassette.open(join(__dirname, 'cassette.json'), { mode: 'replay' });
+async function play(mode: CassetteMode): Promise<void> {
+  const cassette = await Cassette.open(path, { mode });
   Object.assign(process.env, {
     ANTHROPIC_API_KEY: 'key-for-tests',
     ANTHROPIC_BASE_URL: cassette.anthropic,
@@ -31,4 +33,9 @@ test('a cassette of the release answers all calls, with thinking blocks and a la
   } finally {
     await cassette.close();
   }
+}
+
+test('a cassette of the release answers all calls, with thinking blocks and a last allowed call', async () => {
+  await play('upgrade');
+  await play('replay');
 });

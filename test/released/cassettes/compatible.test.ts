@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { modelAgent } from '../../../src';
-import { Cassette, ScriptedModel, callAgent } from '../../../src/testing';
+import { Cassette, type CassetteMode, ScriptedModel, callAgent } from '../../../src/testing';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
 const folder = TemporaryFolder.ofEachTest();
@@ -14,7 +14,7 @@ afterEach(() => {
   delete process.env['CADRE_MODEL_URL'];
 });
 
-async function run(path: string, options: object, mode: 'replay' | 'record' = 'replay'): Promise<unknown> {
+async function run(path: string, options: object, mode: CassetteMode = 'replay'): Promise<unknown> {
   const cassette = await Cassette.open(path, { mode });
   process.env['CADRE_MODEL_URL'] = cassette.compatible;
   const desk = { name: 'desk', description: 'Helps', instructions: 'Help.', model: 'compatible/local' };
@@ -34,8 +34,10 @@ test.each([
     'a tool input that is a string of JSON',
     { tools: { find: { description: 'F', input: z.string(), effect: 'read', run: () => 'x' } } },
   ],
-])('a cassette of 0.3.0 replays with %s', async (_what, options) => {
-  expect(await run(copyRecording(), options)).toBe('Done.');
+])('a cassette of 0.3.0 upgrades and replays with %s', async (_what, options) => {
+  const path = copyRecording();
+  expect(await run(path, options, 'upgrade')).toBe('Done.');
+  expect(await run(path, options)).toBe('Done.');
 });
 
 test('a new cassette fails after an effort is added', async () => {

@@ -13,8 +13,8 @@ const RECORDED = gunzipSync(readFileSync(join(__dirname, 'pictures-0.6.0.json.gz
 afterAll(() => cadre.closeMcpServers());
 
 /** Returns the answer, or the number of requests without a recording. */
-async function replay(model: string, kind: string): Promise<unknown> {
-  const cassette = await testing.Cassette.open(folder.write('cassette.json', RECORDED), { mode: 'replay' });
+async function upgrade(model: string, kind: string): Promise<unknown> {
+  const cassette = await testing.Cassette.open(folder.write('cassette.json', RECORDED), { mode: 'upgrade' });
   connect(cassette);
   const answer = await runScenario({ cadre, testing, ai }, model, kind).catch(() => undefined);
   await cassette.close().catch(() => undefined);
@@ -22,7 +22,7 @@ async function replay(model: string, kind: string): Promise<unknown> {
 }
 
 describe.each(MODELS)('a cassette of 0.6.0 for %s', (model) => {
-  test.each(['MCP', 'ordinary'])('replays the picture of an %s tool', async (kind) => {
-    expect(await replay(model, kind)).toBe('done');
+  test.each(['MCP', 'ordinary'])('upgrades with the picture of an %s tool', async (kind) => {
+    expect(await upgrade(model, kind)).toBe('done');
   });
 });

@@ -7,7 +7,6 @@ import * as client from 'cadre/client';
 import * as testing from 'cadre/testing';
 import * as source from '../../../src';
 import * as sourceTesting from '../../../src/testing';
-import type { CassetteFile } from '../../../src/testing/cassette/exchange';
 import { replayScenario } from './play-scenario';
 import { RELEASES, listScenarios } from './scenarios';
 
@@ -15,6 +14,10 @@ type Scenario = ReturnType<typeof listScenarios>[number];
 
 /** Since 0.2.0, these requests offer other tools. Never add another one. */
 const RECORD_AGAIN = /^0\.1\.0: (last call|output with tools, compatible)/;
+/** Scenarios that start a server or a process. They are not replayed after their upgrade. */
+const SLOW = /^(chat|voters|planner on a server|delegate that is replaced|MCP)/;
+/** The position of 0.8.0, whose cassettes are the first that need no upgrade. */
+const FIRST_EXACT = RELEASES.indexOf('8f14125f');
 
 function replay(scenario: Scenario, text = '', mode = 'replay'): Promise<{ misses: string[]; text: string }> {
   // The build loads the MCP client with `import()`, which Jest cannot run.
@@ -32,29 +35,29 @@ test('each file of a release is replayed', () => {
   expect(files.toSorted()).toEqual(RELEASES.map((release) => `${release}.json.gz`).toSorted());
 });
 
-// A cassette of the first format would match the most similar request, and so hide a changed one.
-test('the cassettes of 0.8.0 match only equal requests', () => {
-  const files = Object.values(readCassettes('8f14125f')).map((text) => JSON.parse(text) as CassetteFile);
-  expect(new Set(files.map(({ cassette }) => cassette))).toEqual(new Set([2]));
-  const exchanges = files.flatMap((file) => file.exchanges);
-  expect(exchanges.filter(({ supplied, upgraded }) => supplied === undefined || upgraded)).toEqual([]);
+describe.each(RELEASES.slice(FIRST_EXACT))('a cassette of %s', (release) => {
+  const cassettes = readCassettes(release);
+  test.each(listScenarios(release))('replays: $title', async (scenario) => {
+    expect((await replay(scenario, cassettes[scenario.title])).misses).toEqual([]);
+  });
 });
 
-describe.each(RELEASES)('a cassette of %s', (release) => {
+describe.each(RELEASES.slice(0, FIRST_EXACT))('a cassette of %s', (release) => {
   const cassettes = readCassettes(release);
   const scenarios = listScenarios(release).filter(({ title }) => !RECORD_AGAIN.test(`${release}: ${title}`));
-  test.each(scenarios)('replays: $title', async (scenario) => {
-    expect((await replay(scenario, cassettes[scenario.title])).misses).toEqual([]);
+  test.each(scenarios)('upgrades: $title', async (scenario) => {
+    const upgraded = await replay(scenario, cassettes[scenario.title], 'upgrade');
+    expect(upgraded.misses).toEqual([]);
+    if (!SLOW.test(scenario.title)) expect(await replay(scenario, upgraded.text)).toEqual(upgraded);
   });
 });
 
 describe.each(['0.1.0', 'b54783c7'])('an upgraded cassette of %s', (release) => {
   const titles = /^(tools|repaired output|file tools),/;
   const scenarios = listScenarios(release).filter(({ title }) => titles.test(title));
-  test.each(scenarios)('replays, and notices changed instructions: $title', async (scenario) => {
+  test.each(scenarios)('notices changed instructions: $title', async (scenario) => {
     const upgraded = await replay(scenario, readCassettes(release)[scenario.title], 'upgrade');
     expect(upgraded.misses).toEqual([]);
-    expect(await replay(scenario, upgraded.text)).toEqual(upgraded);
     const changed = await replay(scenario, upgraded.text.replaceAll('Help.', 'Serve.'));
     expect(changed.misses).toContainEqual(expect.stringContaining('does not have this request'));
   });
