@@ -74,8 +74,8 @@ export class ChatSite extends Site {
     return client;
   }
 
-  async startWorker(): Promise<Serving> {
-    const worker = this.serveWorker('team/cadre.config.ts');
+  async startWorker(config = 'team/cadre.config.ts'): Promise<Serving> {
+    const worker = this.serveWorker(config);
     await worker.ready();
     return worker;
   }

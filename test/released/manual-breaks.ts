@@ -9,30 +9,4 @@ export interface ManualBreak {
 }
 
 /** Empty this list when `LAST_RELEASE` changes. */
-export const MANUAL_BREAKS: readonly ManualBreak[] = [
-  {
-    check: 'compiles',
-    at: 'docs/reference/define-config.md:8:',
-    changelog: '`defineConfig` and the option `embedded` are removed',
-  },
-  {
-    check: 'runs',
-    at: 'docs/guides/tools.md:72: $ cadre run trip',
-    changelog: 'Cadre makes one more model call',
-  },
-  {
-    check: 'runs',
-    at: 'docs/guides/mcp.md:74: $ cadre run locate',
-    changelog: 'An MCP session belongs to one task or thread',
-  },
-  {
-    check: 'runs',
-    at: 'docs/guides/required-work.md:176: $ cadre run report',
-    changelog: 'An equal write runs twice only if a person agrees',
-  },
-  {
-    check: 'runs',
-    at: 'docs/guides/serverless.md:52: $ cadre build lambda',
-    changelog: '`cadre build lambda` now writes the runtime `nodejs26.x`',
-  },
-];
+export const MANUAL_BREAKS: readonly ManualBreak[] = [];

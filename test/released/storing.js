@@ -3,21 +3,21 @@ const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
 const { mkdirSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { join } = require('node:path');
+const { DatabaseSync } = require('node:sqlite');
 const { setTimeout: delay } = require('node:timers/promises');
 const { gzipSync } = require('node:zlib');
 const { buildSync } = require('esbuild');
-const Database = require('libsql');
 
 const CENTURY_SECONDS = 100 * 365 * 86_400;
 
-/** Prepares an empty site. Returns the variables for its servers and workers. */
-function prepare(site) {
+/** Prepares an empty site. Returns the variables for its servers and workers, which first run the code in `setup`. */
+function prepare(site, setup = '') {
   writeFileSync(site.file('effects.log'), '');
   // Keep the paths and the name of this machine out of the histories.
   // An evaluation hashes all loaded files outside node_modules.
   mkdirSync(site.file('node_modules'));
   const preload = site.file('node_modules/preload.js');
-  writeFileSync(preload, "Error.stackTraceLimit = 0; require('node:os').hostname = () => 'host';");
+  writeFileSync(preload, `Error.stackTraceLimit = 0; require('node:os').hostname = () => 'host';${setup}`);
   require(preload);
   return { OUTAGE: '1', NODE_OPTIONS: `--require ${preload}` };
 }
@@ -70,7 +70,7 @@ function pack(site, archive, more) {
     Buffer.from(bytes).toString('latin1'),
   ]);
   writeFileSync(site.file('bucket.json'), JSON.stringify(objects));
-  const database = new Database(site.file('data/temporal.db'));
+  const database = new DatabaseSync(site.file('data/temporal.db'));
   database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   database.close();
   for (const name of ['server.log', 'server.log.1', 'server.json'])

@@ -7,7 +7,7 @@ import { cacheFolder } from '../../src/storage/folders';
 import { ROOT } from './cli';
 
 /** The commit of the last release. */
-export const LAST_RELEASE = 'b54783c7';
+export const LAST_RELEASE = '8f14125f';
 
 /** Time limit in ms for a hook that may have to build a release. */
 export const RELEASE_BUILD_TIME = 600_000;
@@ -18,7 +18,7 @@ const run = promisify(execFile);
  * Returns the folder of a built release, with its own dependencies. The first call builds it into the cache, which
  * needs the repository's history and the npm registry.
  */
-export async function buildRelease(commit: string = LAST_RELEASE): Promise<string> {
+export async function buildRelease(commit: string): Promise<string> {
   const folder = join(cacheFolder(), 'releases', commit);
   if (existsSync(folder)) return folder;
   await mkdir(dirname(folder), { recursive: true });

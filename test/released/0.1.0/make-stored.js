@@ -6,8 +6,8 @@ const { execFileSync, spawn } = require('node:child_process');
 const { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
+const { DatabaseSync } = require('node:sqlite');
 const { setTimeout: delay } = require('node:timers/promises');
-const Database = require('libsql');
 const { CadreClient, connect, readSagaFile } = require('cadre/client');
 const { Replica } = require('cadre/knowledge');
 const { Cassette, ScriptedModel, callAgent } = require('cadre/testing');
@@ -124,7 +124,7 @@ async function main() {
   await server.stop();
   await model.close();
 
-  const database = new Database(file('data/temporal.db'));
+  const database = new DatabaseSync(file('data/temporal.db'));
   database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   database.close();
   for (const name of ['server.log', 'server.log.1', 'server.json'])

@@ -1,4 +1,4 @@
-// Continues the stored data of the release with today's worker, and the release's browser tab with today's handler.
+// Continues the stored data of the release with today's worker.
 import { execFileSync } from 'node:child_process';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { type Part, STORES, type StoreName } from './inputs';

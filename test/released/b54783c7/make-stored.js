@@ -1,4 +1,4 @@
-// Makes `built-chat.js` and the archives of `STORES`, or only those named as arguments. Run it in a built checkout of the
+// Makes the archives of `STORES`, or only those named as arguments. Run it in a built checkout of the
 // release, as ../README.md describes. `PG_BIN` is the folder of PostgreSQL 15's programs.
 const assert = require('node:assert/strict');
 const { mkdtempSync, rmSync, writeFileSync } = require('node:fs');
@@ -7,7 +7,6 @@ const { join } = require('node:path');
 const { createJiti } = require('jiti');
 const {
   assertNoDeadlines,
-  bundleChat,
   dumpDatabase,
   hangs,
   keepClosedWorkflows,
@@ -15,9 +14,6 @@ const {
   prepare,
   until,
 } = require('../storing');
-
-// The installation imports this file.
-bundleChat(__dirname);
 
 const requireTypeScript = createJiti(__filename);
 const { REVIEW, ROWS, STORES } = requireTypeScript('./inputs.ts');

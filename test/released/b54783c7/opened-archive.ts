@@ -1,11 +1,7 @@
-import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ChatMessage } from 'cadre/http';
-import type { ScriptedRequest } from 'cadre/testing';
-import { until } from '../../support/cli';
 import { findPosition } from '../b730a9a5/script';
 import { Commands } from '../commands';
 import { removeSleeps } from '../remove-timers';
@@ -13,9 +9,6 @@ import { cleanEnvironment } from '../serving';
 import { type StoreName, actFor } from './inputs';
 import { Installation } from './installation';
 import { chooseAction } from './script';
-
-/** Time in ms between two reads of a task. Frequent reads would slow its worker down. */
-const POLL_INTERVAL = 1000;
 
 /** Values that the release returned while the data was stored. */
 interface Seen {
@@ -56,16 +49,6 @@ export class OpenedArchive extends Installation {
     await this.startServers();
   }
 
-  /** Returns the model requests for a guest that today's code has made. */
-  listRequests(guest: string): ScriptedRequest[] {
-    return this.model.calls.map(({ request }) => request).filter((one) => findPosition(one).guest === guest);
-  }
-
-  /** Returns the body of the first of these requests. */
-  readSent(guest: string): string {
-    return JSON.stringify(this.listRequests(guest)[0]?.body);
-  }
-
   /** Returns the model calls that today's code has paid for, and the effects of both versions, in order. */
   listWork(guest: string): { paid: string[]; effects: string[] } {
     return {
@@ -84,32 +67,6 @@ export class OpenedArchive extends Installation {
     return reports.map(({ crdts }) => crdts.find((one) => one.name === name)?.value);
   }
 
-  async readTexts(thread: string): Promise<string[]> {
-    const messages = await this.handler.messages({ thread });
-    return messages.flatMap(({ parts }) =>
-      parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])),
-    );
-  }
-
-  /** Answers the task's next questions with `yes`, and returns its result. Fails at once if a step waits for more. */
-  async finish(id: string, questions = id.endsWith('asks') ? 1 : 0): Promise<unknown> {
-    const task = this.client.task(id);
-    let answered = 0;
-    const result = task.result();
-    const ended = Promise.allSettled([result]);
-    for (;;) {
-      const waiting = await this.waitForPerson(id, ended);
-      if (waiting === undefined) break;
-      assert.equal(waiting.kind, 'asking', `A step of ${id} needs attention: ${JSON.stringify(waiting)}`);
-      const { hash } = await task.question(waiting.step);
-      answered += 1;
-      assert.ok(answered <= questions, `${id} has asked more than ${questions} questions`);
-      await task.answer(waiting.step, 'yes', { hash, by: 'mara' });
-    }
-    assert.equal(answered, questions, `${id} has asked only ${answered} of ${questions} questions`);
-    return result;
-  }
-
   /** Runs a command with the site's stores. The client in this process would use the default ledger. */
   async runCommand(args: readonly string[]): Promise<void> {
     const cli = new Commands(this.file('.'), { ...cleanEnvironment(), ...this.variables }, [
@@ -121,17 +78,5 @@ export class OpenedArchive extends Installation {
     } finally {
       await cli.close();
     }
-  }
-
-  /** Returns the next step that needs a person, or nothing if `ended` resolves first. */
-  private async waitForPerson(id: string, ended: Promise<unknown>) {
-    let waiting: { step: string; kind: string } | undefined;
-    await until(async () => {
-      const { steps } = (await this.client.task(id).describe()).state;
-      const all = Object.entries(steps).map(([step, state]) => ({ ...state, step }));
-      waiting = all.find(({ kind }) => kind === 'asking' || kind === 'parked');
-      return waiting !== undefined || Promise.race([ended.then(() => true), delay(POLL_INTERVAL, false)]);
-    });
-    return waiting;
   }
 }

@@ -1,4 +1,4 @@
-// Replaces real workers of the last release, one of them for a pool, while tasks run.
+// Replaces real workers of 0.7.0, which has no generation, one of them for a pool, while tasks run.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -42,7 +42,7 @@ let cli: CliStage;
 let released: string;
 
 beforeAll(async () => {
-  released = await buildRelease();
+  released = await buildRelease('b54783c7');
   cli = await CliStage.start();
 }, RELEASE_BUILD_TIME);
 afterAll(() => cli.close());
@@ -62,7 +62,7 @@ async function stop(worker: CliProcess): Promise<void> {
   await worker.ended;
 }
 
-test('a new worker continues the tasks of the last release within 90 s, and never works next to it', async () => {
+test('a new worker continues the tasks of 0.7.0 within 90 s, and never works next to it', async () => {
   cli.folder.write('cadre.config.js', CONFIG);
   const log = cli.folder.write('steps.jsonl', '');
   const readSteps = (): Step[] => jsonLines<Step>(readFileSync(log, 'utf8'));

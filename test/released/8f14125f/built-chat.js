@@ -9,6 +9,60 @@ var __commonJS = (cb, mod) => function __require() {
   }
 };
 
+// dist/util/built-function.js
+var require_built_function = __commonJS({
+  "dist/util/built-function.js"(exports2) {
+    "use strict";
+    Object.defineProperty(exports2, "__esModule", { value: true });
+    exports2.CONFIGURATIONS = exports2.SHELL_THREAD_FILE = exports2.WORKER_THREADS_FILE = exports2.WORKFLOWS_FILE = exports2.builtFunction = void 0;
+    exports2.builtFunction = typeof __CADRE_FUNCTION__ === "undefined" ? void 0 : __CADRE_FUNCTION__;
+    exports2.WORKFLOWS_FILE = "workflows.js";
+    exports2.WORKER_THREADS_FILE = "agent-threads.js";
+    exports2.SHELL_THREAD_FILE = "shell-thread.js";
+    exports2.CONFIGURATIONS = /* @__PURE__ */ Symbol.for("cadre.function-configurations");
+  }
+});
+
+// dist/util/deferred-imports.js
+var require_deferred_imports = __commonJS({
+  "dist/util/deferred-imports.js"(exports2) {
+    "use strict";
+    Object.defineProperty(exports2, "__esModule", { value: true });
+    exports2.deferImport = deferImport;
+    exports2.loadDeferredImports = loadDeferredImports;
+    exports2.isImportFailure = isImportFailure;
+    var built_function_1 = require_built_function();
+    var IS_MAIN_THREAD = globalThis.process?.getBuiltinModule?.("node:worker_threads").isMainThread === true;
+    var isDeferring = IS_MAIN_THREAD && typeof jest === "undefined" && built_function_1.builtFunction === void 0;
+    var pending = /* @__PURE__ */ new Set();
+    var lastFailure;
+    function deferImport(load) {
+      if (!isDeferring)
+        return load();
+      pending.add(load);
+      return new Proxy({}, { get: (_placeholder, name) => Reflect.get(loadNow(load), name) });
+    }
+    function loadDeferredImports() {
+      isDeferring = false;
+      for (const load of pending)
+        loadNow(load);
+    }
+    function isImportFailure(error) {
+      return error !== void 0 && error === lastFailure;
+    }
+    function loadNow(load) {
+      try {
+        const loaded = load();
+        pending.delete(load);
+        return loaded;
+      } catch (error) {
+        lastFailure = error;
+        throw error;
+      }
+    }
+  }
+});
+
 // dist/features/thread/transport/protocol.js
 var require_protocol = __commonJS({
   "dist/features/thread/transport/protocol.js"(exports2) {
@@ -38,7 +92,8 @@ var require_connection = __commonJS({
     exports2.readStatusCode = readStatusCode;
     exports2.isRefusal = isRefusal;
     exports2.isOutage = isOutage;
-    var protocol_1 = require_protocol();
+    var __deferImport = require_deferred_imports().deferImport;
+    var protocol_1 = __deferImport(() => protocol_1 = require_protocol());
     var HEALTHY_AFTER = 1e3;
     var TRIES_MAXIMUM = 64;
     var WAIT_RANGE = [100, 5e3];
@@ -203,7 +258,8 @@ var require_merge_messages = __commonJS({
     exports2.readPosition = readPosition;
     exports2.mergeMessages = mergeMessages;
     exports2.preferOwn = preferOwn;
-    var protocol_1 = require_protocol();
+    var __deferImport = require_deferred_imports().deferImport;
+    var protocol_1 = __deferImport(() => protocol_1 = require_protocol());
     var ENDS = ["completed", "failed", "cancelled"];
     function readMetadata(message) {
       return Reflect.get(message ?? {}, "metadata") ?? {};
@@ -259,7 +315,8 @@ var require_read_chunks = __commonJS({
     Object.defineProperty(exports2, "__esModule", { value: true });
     exports2.readChunks = readChunks;
     exports2.readEvent = readEvent;
-    var protocol_1 = require_protocol();
+    var __deferImport = require_deferred_imports().deferImport;
+    var protocol_1 = __deferImport(() => protocol_1 = require_protocol());
     var SILENCE_MAXIMUM = 45e3;
     async function* readChunks({ body }, signal) {
       const reader = body?.getReader();
@@ -312,9 +369,10 @@ var require_follower = __commonJS({
     "use strict";
     Object.defineProperty(exports2, "__esModule", { value: true });
     exports2.Follower = void 0;
-    var followed_chat_1 = require_followed_chat();
-    var merge_messages_1 = require_merge_messages();
-    var read_chunks_1 = require_read_chunks();
+    var __deferImport = require_deferred_imports().deferImport;
+    var followed_chat_1 = __deferImport(() => followed_chat_1 = require_followed_chat());
+    var merge_messages_1 = __deferImport(() => merge_messages_1 = require_merge_messages());
+    var read_chunks_1 = __deferImport(() => read_chunks_1 = require_read_chunks());
     var browser = globalThis;
     var Follower = class {
       options;
@@ -451,7 +509,7 @@ var require_follower = __commonJS({
           const began = Date.now();
           for await (const chunk of (0, read_chunks_1.readChunks)(response, connection.signal)) {
             const event = (0, read_chunks_1.readEvent)(chunk);
-            if (connection.signal.aborted || event?.type === "end" || chunk.type === "start")
+            if (connection.signal.aborted || event?.type === "end")
               return;
             if (event?.type === "jobs")
               this.options.onJobs?.(event.jobs);
@@ -515,7 +573,6 @@ var require_outline = __commonJS({
       /** The id of the answer. Undefined until a stream has started. */
       id;
       waitsFor = null;
-      waitsForOperator = false;
       parts;
       texts = /* @__PURE__ */ new Map();
       constructor(parts = []) {
@@ -546,7 +603,6 @@ var require_outline = __commonJS({
       }
       add(chunk) {
         const { type, id, messageMetadata = {} } = chunk;
-        this.waitsForOperator = messageMetadata.waitsForOperator ?? this.waitsForOperator;
         const { waitsFor } = messageMetadata;
         if (waitsFor !== void 0)
           this.waitsFor = waitsFor;
@@ -666,7 +722,8 @@ var require_post_once = __commonJS({
     "use strict";
     Object.defineProperty(exports2, "__esModule", { value: true });
     exports2.postOnce = postOnce;
-    var connection_1 = require_connection();
+    var __deferImport = require_deferred_imports().deferImport;
+    var connection_1 = __deferImport(() => connection_1 = require_connection());
     function postOnce(connection, fields, sent) {
       let mayBeAccepted = false;
       async function check(isLast) {
@@ -708,12 +765,13 @@ var require_read_answer = __commonJS({
     Object.defineProperty(exports2, "__esModule", { value: true });
     exports2.readAnswer = readAnswer;
     exports2.readStatus = readStatus;
-    var connection_1 = require_connection();
-    var read_chunks_1 = require_read_chunks();
+    var __deferImport = require_deferred_imports().deferImport;
+    var connection_1 = __deferImport(() => connection_1 = require_connection());
+    var read_chunks_1 = __deferImport(() => read_chunks_1 = require_read_chunks());
     async function* readAnswer(connection, outline, send) {
       const reconnect = () => {
-        const { id, waitsFor, waitsForOperator } = outline;
-        const message = { id, role: "assistant", parts: outline, metadata: { waitsFor, waitsForOperator } };
+        const { id, waitsFor } = outline;
+        const message = { id, role: "assistant", parts: outline, metadata: { waitsFor } };
         return id === void 0 ? send() : connection.post({ trigger: "reconnect", messages: [message] });
       };
       for (let response = await connection.begin(() => sendWithinLimit(send, outline)); response.status !== 204; response = await connection.retry(() => sendWithinLimit(reconnect, outline))) {
@@ -758,16 +816,17 @@ var require_chat_link = __commonJS({
     "use strict";
     Object.defineProperty(exports2, "__esModule", { value: true });
     exports2.ChatLink = void 0;
-    var connection_1 = require_connection();
-    var followed_chat_1 = require_followed_chat();
-    var follower_1 = require_follower();
-    var merge_messages_1 = require_merge_messages();
-    var outline_1 = require_outline();
-    var page_memory_1 = require_page_memory();
-    var post_once_1 = require_post_once();
-    var protocol_1 = require_protocol();
-    var read_answer_1 = require_read_answer();
-    var read_chunks_1 = require_read_chunks();
+    var __deferImport = require_deferred_imports().deferImport;
+    var connection_1 = __deferImport(() => connection_1 = require_connection());
+    var followed_chat_1 = __deferImport(() => followed_chat_1 = require_followed_chat());
+    var follower_1 = __deferImport(() => follower_1 = require_follower());
+    var merge_messages_1 = __deferImport(() => merge_messages_1 = require_merge_messages());
+    var outline_1 = __deferImport(() => outline_1 = require_outline());
+    var page_memory_1 = __deferImport(() => page_memory_1 = require_page_memory());
+    var post_once_1 = __deferImport(() => post_once_1 = require_post_once());
+    var protocol_1 = __deferImport(() => protocol_1 = require_protocol());
+    var read_answer_1 = __deferImport(() => read_answer_1 = require_read_answer());
+    var read_chunks_1 = __deferImport(() => read_chunks_1 = require_read_chunks());
     var POSITION_OF_SEND = 5;
     var ChatLink = class {
       chatId;
@@ -1093,8 +1152,9 @@ var require_chat_views = __commonJS({
     "use strict";
     Object.defineProperty(exports2, "__esModule", { value: true });
     exports2.ChatViews = void 0;
-    var chat_link_1 = require_chat_link();
-    var followed_chat_1 = require_followed_chat();
+    var __deferImport = require_deferred_imports().deferImport;
+    var chat_link_1 = __deferImport(() => chat_link_1 = require_chat_link());
+    var followed_chat_1 = __deferImport(() => followed_chat_1 = require_followed_chat());
     var ChatViews = class {
       chatId;
       links = [];
@@ -1179,7 +1239,8 @@ var require_chat_transport = __commonJS({
     "use strict";
     Object.defineProperty(exports2, "__esModule", { value: true });
     exports2.chatTransport = chatTransport;
-    var chat_views_1 = require_chat_views();
+    var __deferImport = require_deferred_imports().deferImport;
+    var chat_views_1 = __deferImport(() => chat_views_1 = require_chat_views());
     var OPTIONS = ["api", "headers", "body", "credentials", "fetch"];
     var chatsByApi = /* @__PURE__ */ new Map();
     function chatTransport(options = {}) {

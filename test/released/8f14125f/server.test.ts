@@ -1,0 +1,3 @@
+import { defineArchiveTests } from './archive-tests';
+
+defineArchiveTests('stored');
