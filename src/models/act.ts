@@ -70,6 +70,7 @@ export async function openAgent<Input, Output>(
     outputParagraphs: asked?.paragraphs ?? [],
   };
   const { parts, agentTools, workspace, warningSource } = await openParts(setup);
+  tools.rights = agentTools.rights;
   tools.history = await openHistory(setup, agentTools);
   const { settings, ...loop } = agentTools.loop;
   tools.findRights = loop.rights;
@@ -77,14 +78,7 @@ export async function openAgent<Input, Output>(
     const used = await listUsedTools(context.artifacts, attempt.restarted);
     tools.usedBeforeFork = used.filter((tool) => !tools.memoryTools.includes(tool));
   }
-  const delegation = new Delegation(
-    name,
-    agentTools.activeDelegates,
-    transcript.context,
-    tools,
-    () => transcript.state.calls ?? [],
-    () => transcript.state.maxSteps,
-  );
+  const delegation = new Delegation(agentTools.activeDelegates, tools, transcript);
   const instructions =
     typeof definition.instructions === 'function'
       ? await new PromptFunctions(name, input, context).instructions(definition.instructions)

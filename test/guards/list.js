@@ -1004,7 +1004,7 @@ const ACCESS = [
   },
   {
     title: 'a trusted delegate cannot forge a report',
-    file: 'src/models/delegation/delegation.ts',
+    file: 'src/models/delegation/delegate-texts.ts',
     text: 'if (author === undefined) return markImitation(`agent ${name}`, short);',
     replacement: 'if (author === undefined) return short;',
     test: {
@@ -1653,7 +1653,7 @@ const EFFECTS = [
   {
     title: 'dead worker: a write that threw keeps its timeout',
     file: 'src/activities/calls/recorded-calls.ts',
-    text: "writes && classifyCall(record).kind !== 'threw'",
+    text: "writes && findEffectOutcome(classifyCall(record)) !== 'threw'",
     replacement: 'writes',
     test: {
       file: 'test/activities/attempt-note.test.ts',
@@ -2031,7 +2031,7 @@ const EFFECTS = [
   },
   {
     title: 'the second try of a write keeps its key',
-    file: 'src/models/tools/call-tool.ts',
+    file: 'src/models/gate/writes.ts',
     text: 'return key ?? makeToolCallKey(idempotencyKey, id);',
     replacement: 'return makeToolCallKey(idempotencyKey, id);',
     test: { file: 'test/models/gate/writes.test.ts', title: 'keeps its idempotency key' },
@@ -2124,8 +2124,8 @@ const EFFECTS = [
   {
     title: 'a write that threw counts as an effect',
     file: 'src/core/delegation/classify-call.ts',
-    text: 'return outcome.kind;',
-    replacement: "return outcome.kind === 'threw' ? undefined : outcome.kind;",
+    text: "return 'threw';",
+    replacement: 'return undefined;',
     test: { file: 'test/client/task/call-outcomes.test.ts', title: 'all readers agree on a call that %s' },
   },
   {
@@ -2218,7 +2218,7 @@ const EFFECTS = [
   },
   {
     title: 'a lead reads the writes of a failed delegate',
-    file: 'src/models/delegation/delegation.ts',
+    file: 'src/models/delegation/delegate-texts.ts',
     text: 'withReport(message, record)',
     replacement: 'message',
     test: {

@@ -14,7 +14,7 @@ import type { AnyAgent } from '../define-agent';
 import type { EffectCheck } from '../saga/once';
 import { validate } from '../schemas/validate';
 import type { RemainingCall } from '../../core/delegation/call-tally';
-import { type CallOutcome, classifyCall } from '../../core/delegation/classify-call';
+import { type RecordedOutcome, classifyCall } from '../../core/delegation/classify-call';
 import { readWrites } from '../../storage/calls/read-writes';
 
 /** The calls of write tools without `compensate` that replaced agents have begun. */
@@ -51,21 +51,26 @@ export async function readReplacedWrites(
       if ((outcome.kind === 'notRun' && outcome.reason === 'step') || target === 'workspace') continue;
       // A call that threw or was interrupted may have had its effect too, and a refused one must not run unasked.
       callers.set(name, agent);
-      if (outcome.kind === 'completed' && outcome.output !== undefined && !completed.has(call))
+      if (outcome.kind === 'completed' && !completed.has(call))
         completed.set(call, { agent, result, isTrusted: use?.trusted === true });
     }
   }
   return { callers, completed, remaining };
 }
 
-function toRemainingCall(name: string, key: string, outcome: CallOutcome): RemainingCall[] {
+function toRemainingCall(name: string, key: string, outcome: RecordedOutcome): RemainingCall[] {
   switch (outcome.kind) {
     case 'notRun':
+    case 'reused':
+    case 'denied':
+    case 'expired':
     case 'refused':
       return [];
     case 'completed':
-      return [outcome.output === undefined ? { name, work: 'started' } : { name, work: 'completed', key }];
-    case 'threw':
+      return [{ name, work: 'completed', key }];
+    case 'returned':
+    case 'failed':
+    case 'unanswered':
     case 'interrupted':
       return [{ name, work: 'started' }];
     default:

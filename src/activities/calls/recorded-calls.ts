@@ -15,7 +15,7 @@ import type { MaximumCost } from '../../core/budget/account';
 import type { Decision } from '../../core/event-log/decision';
 import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError, isCadreError } from '../../core/errors/failures';
-import { classifyCall } from '../../core/delegation/classify-call';
+import { classifyCall, findEffectOutcome } from '../../core/delegation/classify-call';
 import { isQuestionFailure } from '../../core/task/questions';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { isUnpaid } from '../../core/errors/outcome';
@@ -311,7 +311,7 @@ export class AttemptCalls implements RecordedCalls {
     this.sending.add(passing);
     const exitGate = await passing.finally(() => this.sending.delete(passing));
     const record = await this.sendAndRecord(call, entry, at).finally(exitGate);
-    if (writes && classifyCall(record).kind !== 'threw') this.options.note?.endEffect();
+    if (writes && findEffectOutcome(classifyCall(record)) !== 'threw') this.options.note?.endEffect();
     return record;
   }
 

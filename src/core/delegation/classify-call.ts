@@ -2,33 +2,27 @@
  * Decides what became of a recorded tool call. No other code interprets the fields of a record for that purpose, so
  * warnings, notes for models, replacements, forks and undo agree on whether a write may have happened.
  *
- * A delegate has no such record: `call-effects.ts` judges its step. A conversation keeps both kinds of outcome in its
- * log (`models/loop/call-log.ts`), which the gate and the final check read.
+ * A delegate has no such record: `classify-step.ts` judges its step.
  */
 import { assertNever, isRecord, valueAt } from '../values/json';
+import type { CallOutcome } from './call-outcome';
 import type { EffectOutcome } from './step-effect';
 
-export type CallOutcome =
+/** The outcome that the record of a tool shows, or the reason why it shows none. */
+export type RecordedOutcome =
+  | Extract<CallOutcome, { kind: 'completed' | 'reused' | 'failed' | 'unanswered' }>
+  | RefusalOutcome
+  /** Code has recorded the call with `calls.run`. Its result may be any value, and may itself report a failure. */
+  | { readonly kind: 'returned' }
   /**
-   * The tool has not run in its agent's step. `step`: it runs as a separate step, which has the outcome. `reused`: the
-   * record has the output of a replaced agent's call. `limit`: its step would exceed a limit of the task.
-   * `approval`: it waits for a person. `neverBegun`: its attempt ended first.
+   * The tool has not run in its agent's step. `step`: it runs as a separate step, which has the outcome. `limit`: its
+   * step would exceed a limit of the task. `approval`: it waits for a person. `neverBegun`: its attempt ended first.
    */
-  | { readonly kind: 'notRun'; readonly reason: 'step' | 'reused' | 'limit' | 'approval' | 'neverBegun' }
-  /** `message` is for the model. */
-  | { readonly kind: 'refused'; readonly by: Refuser; readonly message: string }
-  /** `output` is undefined for a call that code has recorded with `calls.run`, whose result may be any value. */
-  | { readonly kind: 'completed'; readonly output: unknown }
-  /** `message` is undefined if the error ended the attempt, because the call then has no record. */
-  | { readonly kind: 'threw'; readonly message: string | undefined }
+  | { readonly kind: 'notRun'; readonly reason: 'step' | 'limit' | 'approval' | 'neverBegun' }
   /** The tool has begun, and has no result. `isAsking`: it has stopped at a question, and starts again after the answer. */
   | { readonly kind: 'interrupted'; readonly isAsking: boolean };
 
-/**
- * `person` includes the page of a chat. `time`: no person has answered in time. `rule`: the agent's `toolApproval`.
- * `history`: the refusal came with imported messages, and has no decision.
- */
-export type Refuser = 'person' | 'time' | 'rule' | 'history';
+type RefusalOutcome = Extract<CallOutcome, { kind: 'denied' | 'expired' | 'refused' }>;
 
 /** The reason why the last try of a call ended without a record, if its worker has noted one. */
 export type CallStop = 'neverBegun' | 'approval' | 'question' | 'error';
@@ -45,42 +39,71 @@ const REFUSAL_MESSAGE =
 export function classifyCall(
   record: { readonly result?: unknown } | undefined,
   stop?: CallStop,
-): CallOutcome {
+): RecordedOutcome {
   if (record === undefined) return classifyStop(stop);
   const { result } = record;
-  if (!isRecord(result)) return { kind: 'completed', output: undefined };
-  const { output, error, refusal, limit, reused, step } = result;
+  if (!isRecord(result)) return { kind: 'returned' };
+  const { output, error, refusal, limit, reused, note, step, isUnanswered, hasUsedOnce } = result;
   if (typeof limit === 'string') return { kind: 'notRun', reason: 'limit' };
-  if (reused === true) return { kind: 'notRun', reason: 'reused' };
-  if (typeof refusal === 'string')
-    return { kind: 'refused', by: findRefuser(result, refusal) ?? 'history', message: refusal };
+  // Only a repeat has a note, which tells the model that the call did not run again.
+  if (reused === true) return { kind: 'reused', from: note === undefined ? 'replacedAgent' : 'equalCall' };
+  // A refusal without a decision came with imported messages.
+  if (typeof refusal === 'string') return findRefusal(result, refusal) ?? { kind: 'refused', effect: 'none' };
   if (error !== undefined) {
-    const message = typeof error === 'string' ? error : JSON.stringify(error);
     // A person's refusal of a write after another agent's untrusted text is recorded as an error.
-    const by = findRefuser(result, message);
-    return by === undefined ? { kind: 'threw', message } : { kind: 'refused', by, message };
+    const refused = findRefusal(result, typeof error === 'string' ? error : JSON.stringify(error));
+    if (refused !== undefined) return refused;
+    if (isUnanswered === true) return { kind: 'unanswered' };
+    return { kind: 'failed', effect: 'possible', ...(hasUsedOnce === true && { hasUsedOnce }) };
   }
-  if (step === true && output === undefined) return { kind: 'notRun', reason: 'step' };
-  return { kind: 'completed', output };
+  if (output !== undefined) return { kind: 'completed' };
+  return step === true ? { kind: 'notRun', reason: 'step' } : { kind: 'returned' };
 }
 
 /** Returns true unless the outcome rules out that the tool has changed something. */
-export function mayHaveEffect(outcome: CallOutcome): boolean {
+export function mayHaveEffect(outcome: RecordedOutcome): boolean {
   return findEffectOutcome(outcome) !== undefined;
 }
 
 /** Returns undefined if the call is not among the effects of its task. */
-export function findEffectOutcome(outcome: CallOutcome): EffectOutcome | undefined {
+export function findEffectOutcome(outcome: RecordedOutcome): EffectOutcome | undefined {
   switch (outcome.kind) {
     case 'notRun':
+    case 'reused':
+    case 'denied':
+    case 'expired':
     case 'refused':
       return undefined;
     case 'completed':
-    case 'threw':
-      return outcome.kind;
+    case 'returned':
+      return 'completed';
+    case 'failed':
+    case 'unanswered':
+      return 'threw';
     case 'interrupted':
       // A tool starts again after its question, so it must write after the question or through `once`.
       return outcome.isAsking ? undefined : 'interrupted';
+    default:
+      return assertNever(outcome);
+  }
+}
+
+/** Returns the word with which a list of calls marks this one. Undefined if it needs no mark. */
+export function labelOutcome(outcome: RecordedOutcome): 'refused' | 'failed' | undefined {
+  switch (outcome.kind) {
+    case 'denied':
+    case 'expired':
+    case 'refused':
+      return 'refused';
+    case 'failed':
+    case 'unanswered':
+      return 'failed';
+    case 'completed':
+    case 'returned':
+    case 'reused':
+    case 'notRun':
+    case 'interrupted':
+      return undefined;
     default:
       return assertNever(outcome);
   }
@@ -97,17 +120,24 @@ export function parseRuleRefusal(message: string, tool: string): string | undefi
   return `${message}: `.startsWith(start) ? message.slice(start.length) : undefined;
 }
 
-function classifyStop(stop: CallStop | undefined): CallOutcome {
+function classifyStop(stop: CallStop | undefined): RecordedOutcome {
   if (stop === 'neverBegun' || stop === 'approval') return { kind: 'notRun', reason: stop };
-  if (stop === 'error') return { kind: 'threw', message: undefined };
+  if (stop === 'error') return { kind: 'failed', effect: 'possible' };
   return { kind: 'interrupted', isAsking: stop === 'question' };
 }
 
 /** Returns undefined unless the record has a decision that refuses the call with `message`. */
-function findRefuser({ decisions }: Readonly<Record<string, unknown>>, message: string): Refuser | undefined {
+function findRefusal(
+  { decisions }: Readonly<Record<string, unknown>>,
+  message: string,
+): RefusalOutcome | undefined {
   const isRefusal = (decision: unknown): boolean =>
     valueAt(decision, ['type']) === 'toolRefused' && valueAt(decision, ['rationale']) === message;
-  if (!Array.isArray(decisions) || !decisions.some(isRefusal)) return undefined;
-  if (message.startsWith(RULE_REFUSAL)) return 'rule';
-  return EXPIRED_APPROVAL.test(message) ? 'time' : 'person';
+  return Array.isArray(decisions) && decisions.some(isRefusal) ? classifyRefusal(message) : undefined;
+}
+
+/** Classifies the message with which a person, the page of a chat, a time limit or `toolApproval` has refused a call. */
+export function classifyRefusal(message: string): RefusalOutcome {
+  if (message.startsWith(RULE_REFUSAL)) return { kind: 'refused', effect: 'none' };
+  return EXPIRED_APPROVAL.test(message) ? { kind: 'expired' } : { kind: 'denied', effect: 'none' };
 }

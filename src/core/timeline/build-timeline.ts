@@ -1,5 +1,5 @@
 /** Builds the timeline of a task or a row from its events and its recorded calls. */
-import { classifyCall } from '../delegation/classify-call';
+import { classifyCall, labelOutcome } from '../delegation/classify-call';
 import { isRecord } from '../values/json';
 import { omitUndefined } from '../values/omit-undefined';
 import type { LoggedTaskEvent } from '../event-log/projection';
@@ -50,7 +50,7 @@ function addCall(step: DraftSpan, call: TimelineCall): void {
   const attempt = attemptOf(step, call);
   const { error, source } = kind === 'tool' && isRecord(result) ? result : ({} as Record<string, unknown>);
   const open = attempt.outcome === 'running' ? 'running' : 'unfinished';
-  const isRefused = kind === 'tool' && classifyCall({ result }).kind === 'refused';
+  const isRefused = kind === 'tool' && labelOutcome(classifyCall({ result })) === 'refused';
   attempt.children.push({
     kind,
     name,

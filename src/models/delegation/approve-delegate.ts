@@ -1,24 +1,23 @@
 /** Asks a person before a delegate or a task whose entry has no `approval`. The question is that of a tool. */
 import { addPartialWorkNote } from '../gate/partial-work-rule';
-import type { Terms } from '../gate/types';
-import type { NotedCall } from '../loop/call-log';
+import type { Terms, Verdict } from '../gate/types';
 import type { RequestedCall } from '../loop/open-step';
+import { endCall } from '../tools/end-call';
 import { addRepeatNote, approveAfterUntrusted, approveCall } from '../tools/tool-approval';
 import type { ToolRun } from '../tools/tool-run';
 import type { Call } from '../../activities/calls/call';
 import type { Ask } from '../../activities/questions/ask';
-import { classifyCall } from '../../core/delegation/classify-call';
+import { classifyRefusal } from '../../core/delegation/classify-call';
 import type { Decision } from '../../core/event-log/decision';
+import type { ModelCall } from './model-call';
 
-/** Throws the error for the model unless the person says yes. The terms of an earlier attempt replace `terms`. */
-export async function approveDelegate(
-  run: ToolRun,
-  call: NotedCall,
-  requested: RequestedCall,
-  terms: Terms,
-): Promise<void> {
+/** Throws the error for the model if the call asks a person, who refuses it. The terms of an earlier attempt replace the verdict's. */
+export async function approveDelegate(run: ToolRun, call: ModelCall, verdict: Verdict): Promise<void> {
+  const { requested, admission } = call;
+  if (requested === undefined || (verdict.kind !== 'ask' && !requested.hasApproval)) return;
+  await admission.isolate();
   const { toolName: tool, toolCallId } = requested.call;
-  const { cause, repeats, followsPartialWork } = await recordTerms(run, requested, terms);
+  const { cause, repeats, followsPartialWork } = await recordTerms(run, requested, verdict.terms);
   const number = run.countCallsUpTo(requested);
   const named: Ask = (question) =>
     run.context.ask({ ...question, name: `${tool}-${number}.${question.name}` });
@@ -38,8 +37,8 @@ export async function approveDelegate(
   });
   if (refusal === undefined) return;
   for (const decision of decisions) run.context.decide(decision);
-  run.log.noteOutcome(call, classifyCall({ result: { refusal, decisions } }));
-  run.noteIncomplete({ name: tool, requested, reason: refusal, mayHaveEffect: false, isRefused: true });
+  const incomplete = { name: tool, requested, reason: refusal, mayHaveEffect: false, isRefused: true };
+  endCall(run, call, { outcome: classifyRefusal(refusal) }, incomplete);
   throw new Error(refusal);
 }
 

@@ -74,7 +74,7 @@ export function findNoWrites(
   { transcript, settings, delegation, toolSteps }: Omit<Conversing<unknown>, 'prompt'>,
   mayWrite: (tool: string) => boolean,
 ): NoWrites | undefined {
-  if (transcript.hasUncountedCalls || transcript.listDroppedCalls().length > 0) return undefined;
+  if (transcript.state.hasUncountedCalls || transcript.listDroppedCalls().length > 0) return undefined;
   const steps = [...Object.keys(delegation?.tools ?? {}), ...(toolSteps?.keys() ?? [])];
   const begun = (transcript.state.calls ?? []).filter(({ done, failed }) => done ?? failed);
   for (const { name, done } of begun) {

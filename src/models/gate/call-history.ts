@@ -3,14 +3,17 @@
  * conversation over, of earlier answers, and of the same answer. All come from records.
  */
 import type { ModelMessage } from 'ai';
+import type { CallOutcome } from '../../core/delegation/call-outcome';
 import type { ReplacedWrite } from '../../core/thread/replaced-write';
-import { valueAt } from '../../core/values/json';
+import { assertNever, valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import type { EndedCall, LoopState } from '../../storage/transcript/entries';
+import type { LoopState } from '../../storage/transcript/entries';
+import { decodeOutcome } from '../../storage/transcript/stored-call';
 import { withoutMarks } from '../../util/untrusted';
 import { parseShown } from '../loop/open-step';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
-import type { CallLog } from '../loop/call-log';
+import type { CallLog, SettledCall } from '../loop/call-log';
+import { type AgentRights, type CallRights, isGuardedWrite } from '../tools/call-rights';
 import type { RecordedOutput, ToolWorkspace } from '../tools/tool-types';
 import { type HandedEntry, type HandedHistory, selectForHandoff } from './handed-history';
 import type { EarlierCall, History } from './types';
@@ -23,8 +26,7 @@ export interface HistorySource {
   readonly handed: readonly HandedEntry[];
   /** The agent's option. */
   readonly parallelWrites?: boolean | undefined;
-  /** Returns undefined for an undeclared tool. */
-  readonly describe: (name: string) => Pick<EarlierCall, 'isWrite' | 'isTolerated'> | undefined;
+  readonly rights: AgentRights;
   readonly isDelegate: (name: string) => boolean;
 }
 
@@ -41,7 +43,11 @@ export interface ComparedCall {
   readonly name: string;
   readonly input: unknown;
   readonly identity: string;
+  readonly rights: CallRights;
 }
+
+/** A completed write that equals no other call. */
+const OTHER_WRITE: EarlierCall = { input: '', outcome: { kind: 'completed' }, isWrite: true };
 
 export class CallHistory {
   /** The results that this attempt has delivered, by the tool's name and the input's hash. `answer`: as in the log. */
@@ -54,20 +60,23 @@ export class CallHistory {
     private readonly source: HistorySource,
   ) {}
 
-  isWrite(name: string): boolean {
-    return this.source.describe(name)?.isWrite === true;
+  /** Returns true if a call must not overlap with any other. */
+  runsAlone(rights: CallRights): boolean {
+    return isGuardedWrite(rights) && this.source.parallelWrites !== true;
   }
 
-  /** Returns true if a call of this tool must not overlap with any other. */
-  runsAlone(name: string): boolean {
-    return this.isWrite(name) && this.source.parallelWrites !== true;
-  }
-
-  /** Returns true if a call of this tool may turn out to be a repeat. */
-  mayRepeat(name: string): boolean {
-    const hasRun = (call: EarlierCall): boolean =>
-      call.name === name && (call.outcome === 'done' || (call.isUncertain ?? call.isPartlyDone ?? false));
-    return this.isWrite(name) && (this.source.replacedWrites.length > 0 || this.listEnded().some(hasRun));
+  /** Returns one history per earlier call that a new call of a tool could equal. In each, another write has followed. */
+  listWorstCases(name: string): History[] {
+    if (!isGuardedWrite(this.source.rights.resolveTool(name))) return [];
+    const replaced = this.source.replacedWrites.map((write) => ({ ...toReplacedCall(write), name }));
+    const calls = [...replaced, ...this.listEnded().filter((call) => call.name === name)];
+    return calls.map((call) => ({
+      isWrite: true,
+      input: call.input,
+      calls: [call, OTHER_WRITE],
+      waited: [],
+      messageAt: 0,
+    }));
   }
 
   /** Returns true if a write of this turn has made the results of the replaced turns stale. A delegate cannot see that write. */
@@ -76,29 +85,21 @@ export class CallHistory {
     return length > 0 && calls.slice(length).some(mayHaveChanged);
   }
 
-  read({ name, input, identity }: ComparedCall, waited: readonly EarlierCall[]): History {
+  read({ name, input, identity, rights }: ComparedCall, waited: readonly EarlierCall[]): History {
     const hash = hashInput(input);
     const workspace = this.tools.workspace?.version.artifact;
     const replaced = this.source.replacedWrites.map(
       (write): EarlierCall => ({
-        ...(write.identity === identity ? { name, input: hash } : { input: '' }),
-        outcome: write.outcome === 'completed' ? 'done' : 'failed',
-        isWrite: true,
-        ...omitUndefined({
-          workspace,
-          key: write.key,
-          lasting: write.outcome === 'threw' || undefined,
-          isUncertain: write.outcome === 'unknown' || undefined,
-        }),
+        ...toReplacedCall(write),
+        ...(write.identity === identity && { name, input: hash }),
+        ...omitUndefined({ workspace }),
       }),
     );
-    const ofCaller: EarlierCall[] = this.tools.attempt.followsWrite
-      ? [{ input: '', outcome: 'done', isWrite: true }]
-      : [];
+    const ofCaller = this.tools.attempt.followsWrite ? [OTHER_WRITE] : [];
     const inherited = [...replaced, ...ofCaller, ...this.listHanded()];
     const { messageAt } = this.source.transcript.state;
     return {
-      isWrite: this.isWrite(name),
+      isWrite: isGuardedWrite(rights),
       input: hash,
       workspace,
       calls: inherited.concat(this.listOwn(), waited),
@@ -107,21 +108,12 @@ export class CallHistory {
     };
   }
 
-  /** Adds what the agent's settings say about a call's tool. */
-  complete(call: Omit<EndedCall, 'answer'>): EarlierCall {
-    const traits = call.name === undefined ? undefined : this.source.describe(call.name);
-    if (traits === undefined) {
-      // An undeclared tool may be a misspelled write.
-      const { name: _name, ...unnamed } = call;
-      return { ...unnamed, isWrite: true };
-    }
-    // A spread would give each entry its own shape in V8, which slows every scan of the history.
-    return Object.assign({}, call, traits, { isWrite: traits.isWrite && !call.hasOnlyRead });
-  }
-
   /** Also drops the results that a later answer has made stale. No call reuses those, and they may have pictures. */
-  keepResult(name: string, input: unknown, { output, modelOutput }: RecordedOutput): void {
-    if (!this.isWrite(name)) return;
+  keepResult(
+    { name, input, rights }: Omit<ComparedCall, 'identity'>,
+    { output, modelOutput }: RecordedOutput,
+  ): void {
+    if (!isGuardedWrite(rights)) return;
     const changedAt = this.tools.log.calls[this.listOwn().findLastIndex(mayHaveChanged)]?.answer ?? 0;
     for (const [key, { answer }] of this.results) if (answer < changedAt) this.results.delete(key);
     const result = omitUndefined({ output, modelOutput });
@@ -144,16 +136,23 @@ export class CallHistory {
 
   listHanded(): EarlierCall[] {
     const { agent, workspace } = this.tools;
-    return this.source.handed.map(({ agent: caller, key, ...call }): EarlierCall => {
+    return this.source.handed.map(({ agent: caller, name, input, isWrite, key, ...stored }): EarlierCall => {
       // A tool of one agent may have the name of another agent's delegate.
-      const isOfSameKind =
-        key !== undefined && isToolCallKey(key) !== this.source.isDelegate(call.name ?? '');
-      const facts = omitUndefined({
+      const isOfSameKind = key !== undefined && isToolCallKey(key) !== this.source.isDelegate(name);
+      const kept = omitUndefined({
         key: isOfSameKind ? key : undefined,
-        workspace: workspace?.version.artifact,
-        isOfOtherAgent: caller !== agent || undefined,
       });
-      return { ...call, ...facts };
+      return {
+        name,
+        input,
+        outcome: decodeOutcome({ ...stored, ...kept }),
+        isWrite,
+        writesOutside: this.source.rights.resolveTool(name).writes === 'outside',
+        ...omitUndefined({
+          workspace: workspace?.version.artifact,
+          isOfOtherAgent: caller !== agent || undefined,
+        }),
+      };
     });
   }
 
@@ -164,7 +163,7 @@ export class CallHistory {
   }
 
   private listOwn(): readonly EarlierCall[] {
-    for (const call of this.tools.log.calls.slice(this.own.length)) this.own.push(this.complete(call));
+    for (const call of this.tools.log.calls.slice(this.own.length)) this.own.push(toEarlierCall(call));
     return this.own;
   }
 
@@ -183,6 +182,41 @@ export class CallHistory {
       }
     }
     return undefined;
+  }
+}
+
+/** Returns a call of the log as the gate sees it. */
+export function toEarlierCall(call: SettledCall & { readonly answer?: number }): EarlierCall {
+  const { name, input, outcome, answer, workspace, rights, hasOnlyRead } = call;
+  const { writes, isDeclared } = rights;
+  // All entries have the same fields, and so one shape in V8. That speeds up every scan of the history.
+  return {
+    name: isDeclared ? name : undefined,
+    input,
+    outcome,
+    answer,
+    workspace,
+    // An undeclared tool may be a misspelled write.
+    isWrite: !isDeclared || (writes !== 'nothing' && !hasOnlyRead),
+    writesOutside: !hasOnlyRead && (!isDeclared || writes === 'outside'),
+    isTolerated: isDeclared && (rights.isTolerated || writes === 'ownData'),
+  };
+}
+
+function toReplacedCall(write: ReplacedWrite): EarlierCall {
+  return { input: '', outcome: decodeReplaced(write), isWrite: true };
+}
+
+function decodeReplaced({ outcome, key }: ReplacedWrite): CallOutcome {
+  switch (outcome) {
+    case 'completed':
+      return { kind: 'completed' };
+    case 'threw':
+      return { kind: 'failed', effect: 'possible', ...omitUndefined({ key }) };
+    case 'unknown':
+      return { kind: 'failed', effect: 'uncertain', ...omitUndefined({ key }) };
+    default:
+      return assertNever(outcome);
   }
 }
 

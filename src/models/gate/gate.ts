@@ -48,6 +48,11 @@ export function decideCall(facts: GateFacts): Verdict {
   return { ...(final ?? questions[0] ?? { kind: 'run' }), terms };
 }
 
+/** Returns true if any rule asks, even if another one would refuse the call or reuse a result. */
+export function hasQuestion(facts: GateFacts): boolean {
+  return RULES.some((rule) => rule(facts)?.kind === 'ask');
+}
+
 function joinTerms(all: readonly Terms[]): Terms {
   const joined = all.reduce((sum, terms) => ({ ...sum, ...terms }), {});
   return all.some(({ asks }) => asks === 'always') ? { ...joined, asks: 'always' } : joined;

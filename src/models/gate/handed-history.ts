@@ -4,15 +4,21 @@
  */
 import type { AgentContext } from '../../activities/agent-context';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
+import type { CallOutcome } from '../../core/delegation/call-outcome';
 import { formatHandedCall, parseHandedCall } from '../../core/delegation/handed-calls';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Stored } from '../../core/values/stored';
 import { load, store } from '../../storage/stored-values';
+import { type StoredOutcome, decodeOutcome, encodeOutcome } from '../../storage/transcript/stored-call';
 import type { EarlierCall } from './types';
 import { mayHaveChanged } from './writes';
 
 /** Stored data, so only add fields. */
-export interface HandedEntry extends EarlierCall {
+export interface HandedEntry extends StoredOutcome {
+  readonly name: string;
+  /** Hash of the input. */
+  readonly input: string;
+  readonly isWrite: boolean;
   readonly agent?: string | undefined;
 }
 
@@ -33,24 +39,40 @@ const CALLS_IN_STATE = 25;
 /** Returns the calls that the next agent must know. `messageAt`: the number of calls before a person's latest message. */
 export function selectForHandoff(calls: readonly EarlierCall[], agent: string, messageAt = 0): HandedEntry[] {
   return calls.flatMap((call, index): HandedEntry[] => {
-    const { name, input, outcome, isWrite, isDenied, isSkipped, hasUsedOnce } = call;
-    const isRefused = isDenied === true && !isSkipped && index >= messageAt;
-    if (name === undefined || !(isRefused || mayHaveChanged(call))) return [];
-    const { key, lasting, isUnanswered, hasOpenWork, isPartlyDone } = call;
-    // The effects of `once` belong to one step, so a second try in another step would repeat them.
-    const isUncertain = call.isUncertain ?? hasUsedOnce;
-    const facts = { key, lasting, isUnanswered, hasOpenWork, isPartlyDone, isUncertain, hasUsedOnce };
-    return [
-      { name, input, outcome, isWrite, agent, ...(isRefused && { isDenied: true }), ...omitUndefined(facts) },
-    ];
+    const { name, input, isWrite } = call;
+    const passed = passOn(call.outcome, index < messageAt);
+    if (name === undefined || !(passed.kind === 'denied' || mayHaveChanged(call))) return [];
+    // The next agent needs no other flags. The fields keep their order, because the history is named by its hash.
+    const { outcome, isDenied, key, lasting, isUnanswered, ...flags } = encodeOutcome(passed);
+    const { hasOpenWork, isPartlyDone, isUncertain, hasUsedOnce } = flags;
+    const kept = {
+      isDenied,
+      key,
+      lasting,
+      isUnanswered,
+      hasOpenWork,
+      isPartlyDone,
+      isUncertain,
+      hasUsedOnce,
+    };
+    return [{ name, input, outcome, isWrite, agent, ...omitUndefined(kept) }];
   });
+}
+
+/** Returns the outcome as the next agent must see it. */
+function passOn(outcome: CallOutcome, isBeforeMessage: boolean): CallOutcome {
+  // A no lasts only until a person's next message.
+  if (outcome.kind === 'denied' && isBeforeMessage) return { ...outcome, kind: 'refused' };
+  // The effects of `once` belong to one step, so a second try in another step would repeat them.
+  if (outcome.kind === 'failed' && outcome.hasUsedOnce) return { ...outcome, effect: 'uncertain' };
+  return outcome;
 }
 
 /** Returns the texts for the task's state. There are none if the history is stored. */
 export function formatHistory(history: HandedHistory): string[] {
   if (!fitsIntoState(history)) return [];
-  return history.own.map(({ name = '', input, isDenied = false }) =>
-    formatHandedCall({ name, input, isRefused: isDenied }),
+  return history.own.map((entry) =>
+    formatHandedCall({ ...entry, isRefused: decodeOutcome(entry).kind === 'denied' }),
   );
 }
 
@@ -71,14 +93,16 @@ export async function readHistory(
     ({ isRefused, ...call }): HandedEntry => ({
       ...call,
       isWrite: true,
-      ...(isRefused ? { outcome: 'refused', isDenied: true } : { outcome: 'done' }),
+      ...encodeOutcome(isRefused ? { kind: 'denied', effect: 'none' } : { kind: 'completed' }),
     }),
   );
 }
 
 /** A history only grows, so each later handoff stores it too. */
 function fitsIntoState({ earlier, own }: HandedHistory): boolean {
-  const isPlain = ({ outcome, isDenied, hasOpenWork, lasting }: HandedEntry): boolean =>
-    (outcome === 'done' || isDenied === true) && !hasOpenWork && !lasting;
+  const isPlain = (entry: HandedEntry): boolean => {
+    const outcome = decodeOutcome(entry);
+    return outcome.kind === 'completed' || (outcome.kind === 'denied' && outcome.effect === 'none');
+  };
   return earlier.length + own.length <= CALLS_IN_STATE && [...earlier, ...own].every(isPlain);
 }

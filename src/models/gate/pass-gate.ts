@@ -1,11 +1,13 @@
 /** Connects the pure gate to a conversation: collects the facts that all calls have, and counts or logs the verdict. */
-import { omitUndefined } from '../../core/values/omit-undefined';
+import type { CallOutcome } from '../../core/delegation/call-outcome';
 import { wording } from '../../util/wording';
 import type { NotedCall } from '../loop/call-log';
 import type { RequestedCall } from '../loop/open-step';
+import type { IncompleteCall } from '../rules/call-counter';
+import { endCall } from '../tools/end-call';
 import type { ToolRun } from '../tools/tool-run';
-import { decideCall } from './gate';
-import type { GateFacts, Refusal, Verdict } from './types';
+import { decideCall, hasQuestion } from './gate';
+import type { GateFacts, Refusal, Untrusted, Verdict } from './types';
 
 export interface GatedCall extends Omit<GateFacts, 'untrusted' | 'count'> {
   readonly requested: RequestedCall | undefined;
@@ -13,16 +15,30 @@ export interface GatedCall extends Omit<GateFacts, 'untrusted' | 'count'> {
   readonly reusedKey?: string | undefined;
 }
 
+/** The facts about a call that are known before its input. */
+export type AnnouncedCall = Omit<GateFacts, 'untrusted' | 'count' | 'history' | 'hasBegun'>;
+
+const REFUSED = { kind: 'refused', effect: 'none' } as const;
+
+const OUTCOMES: Record<Refusal['reason'], CallOutcome> = {
+  trust: REFUSED,
+  address: REFUSED,
+  calls: REFUSED,
+  size: REFUSED,
+  depth: REFUSED,
+  no: { kind: 'denied', effect: 'none' },
+  earlierNo: { kind: 'skipped', after: 'no' },
+  earlierFailure: { kind: 'skipped', after: 'failure' },
+};
+
 /** Throws the failure of the step if an earlier call has put a `min` out of reach. */
 export function passGate(tools: ToolRun, { requested, reusedKey, ...call }: GatedCall): Verdict {
-  const { trust, counter } = tools;
+  const { counter } = tools;
   const isHandoff = call.kind === 'handoff';
   if (!isHandoff) tools.throwIfOutOfReach();
   const verdict = decideCall({
     ...call,
-    untrusted: trust.hasReadUntrusted
-      ? { cause: tools.findCause(), origin: trust.state.known, delegateCause: trust.delegateCause }
-      : undefined,
+    untrusted: readUntrusted(tools),
     count: counter?.findRoom(call.name, requested, reusedKey, isHandoff),
   });
   // A call at a limit of the task is counted, because it may put a `min` out of reach.
@@ -31,11 +47,42 @@ export function passGate(tools: ToolRun, { requested, reusedKey, ...call }: Gate
   return verdict;
 }
 
-/** Logs that a call does not run. Returns the error for the model. */
-export function refuseCall(tools: ToolRun, call: NotedCall, { reason, rationale, message }: Refusal): Error {
-  const isDenied = reason === 'no' || reason === 'earlierNo' || undefined;
-  const isSkipped = reason === 'earlierNo' || reason === 'earlierFailure' || undefined;
-  tools.log.note(call, { outcome: 'refused', ...omitUndefined({ isDenied, isSkipped }) });
+/** Returns true if a rule asks about the call whatever its input is, and whichever calls have ended before it. */
+export function mustAsk(tools: ToolRun, call: AnnouncedCall): boolean {
+  return hasQuestion(toFacts(tools, call));
+}
+
+/** Returns true if some input would make a rule ask. It tries the rules themselves, so a new rule needs no prediction. */
+export function mayAsk(tools: ToolRun, call: AnnouncedCall): boolean {
+  const facts = toFacts(tools, call);
+  if (hasQuestion(facts)) return true;
+  const histories = tools.history?.listWorstCases(call.name) ?? [];
+  return histories.some((history) => hasQuestion({ ...facts, history }));
+}
+
+function toFacts(tools: ToolRun, call: AnnouncedCall): GateFacts {
+  return { ...call, hasBegun: false, untrusted: readUntrusted(tools) };
+}
+
+function readUntrusted(tools: ToolRun): Untrusted | undefined {
+  const { trust } = tools;
+  if (!trust.hasReadUntrusted) return undefined;
+  return { cause: tools.findCause(), origin: trust.state.known, delegateCause: trust.delegateCause };
+}
+
+/** Ends a call that does not run. Returns the error for the model. `incomplete`: see {@link endCall}. */
+export function refuseCall(
+  tools: ToolRun,
+  call: NotedCall,
+  refusal: Refusal,
+  incomplete?: IncompleteCall,
+): Error {
+  endCall(tools, call, { outcome: OUTCOMES[refusal.reason] }, incomplete);
+  return reportRefusal(tools, refusal);
+}
+
+/** Adds a refusal to the task's log. Returns the error for the model. */
+export function reportRefusal(tools: ToolRun, { reason, rationale, message }: Refusal): Error {
   tools.isTaskFull ||= reason === 'size';
   tools.context.decide({ type: 'toolRefused', rationale });
   return new Error(wording(message, { refusedBy: reason }));

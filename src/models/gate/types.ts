@@ -1,6 +1,7 @@
 /** The facts that the gate gets about a call, and its verdicts. All of it is plain data. */
+import type { CallOutcome } from '../../core/delegation/call-outcome';
 import type { CallLimit } from '../../core/delegation/types';
-import type { BegunTool, EndedCall, ToolNames } from '../../storage/transcript/entries';
+import type { BegunTool, ToolNames } from '../../storage/transcript/entries';
 import type { ToolRights } from '../tools/tool-types';
 
 export interface GateFacts {
@@ -53,10 +54,19 @@ export interface History {
   readonly messageAt: number;
 }
 
-export interface EarlierCall extends Omit<EndedCall, 'answer'> {
+export interface EarlierCall {
+  /** Absent for an undeclared tool. */
+  readonly name?: string | undefined;
+  /** Hash of the input. */
+  readonly input: string;
+  readonly outcome: CallOutcome;
   /** Absent for a call of the open answer, of a replaced turn, or from before a handoff. */
-  readonly answer?: number;
+  readonly answer?: number | undefined;
+  /** The version of the agent's workspace when the call began. */
+  readonly workspace?: string | undefined;
   readonly isWrite: boolean;
+  /** True if it may have changed more than a workspace or a memory. The final check reports such calls. */
+  readonly writesOutside?: boolean;
   /** True if the program tolerates a failure of its tool. */
   readonly isTolerated?: boolean;
   /** Present if another agent made it before a handoff. Its tool may have only the same name. */

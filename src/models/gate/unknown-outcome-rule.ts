@@ -3,6 +3,7 @@
  * runs again without a person, even if it is repeatable.
  */
 import type { Ask } from '../../activities/questions/ask';
+import { type CallOutcome, readRemains } from '../../core/delegation/call-outcome';
 import { CadreError } from '../../core/errors/failures';
 import type { Rule } from './types';
 import { isEqual } from './write-rules';
@@ -14,7 +15,7 @@ export const guardUnknownOutcome: Rule = (facts) => {
   if (isInterrupted) return { kind: 'park', reason: 'unknownOutcome' };
   if (hasBegun) return undefined;
   const last = history?.calls.findLast(
-    (call) => isEqual(call, facts) && (call.isUnanswered || call.isUncertain || isCompletedWrite(call)),
+    (call) => isEqual(call, facts) && (isUnknown(call.outcome) || isCompletedWrite(call)),
   );
   if (last === undefined || isCompletedWrite(last)) return undefined;
   return {
@@ -23,6 +24,10 @@ export const guardUnknownOutcome: Rule = (facts) => {
     terms: { asks: 'always', repeats: true, repeatsUnanswered: true },
   };
 };
+
+function isUnknown(outcome: CallOutcome): boolean {
+  return outcome.kind === 'unanswered' || readRemains(outcome).effect === 'uncertain';
+}
 
 /** Returns the failure that parks the step, like that of `once`. */
 export function makeOutcomeUnknown(tool: string, toolCallId: string): CadreError {

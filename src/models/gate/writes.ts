@@ -1,5 +1,7 @@
 /** The definitions on which the rules for failed, repeated and overlapping calls rest. */
+import { hasWorked, isRepeat, readRemains } from '../../core/delegation/call-outcome';
 import { canonicalJson } from '../../core/values/json';
+import type { BegunTool } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 import type { ToolRights } from '../tools/tool-types';
 import type { EarlierCall } from './types';
@@ -15,16 +17,13 @@ export function hashInput(input: unknown): string {
 }
 
 /** Returns true if a call has completed, and may have changed the outside world. */
-export function isCompletedWrite({ isWrite, outcome, isIdle, isRepeat }: EarlierCall): boolean {
-  return isWrite && outcome === 'done' && !isIdle && !isRepeat;
+export function isCompletedWrite({ isWrite, outcome }: EarlierCall): boolean {
+  return isWrite && hasWorked(outcome) && !isRepeat(outcome);
 }
 
 /** Like {@link isCompletedWrite}, but also true for a failed write that no undo has taken back. */
 export function mayHaveChanged(call: EarlierCall): boolean {
-  const { isWrite, lasting, isUnanswered, isUncertain, isPartlyDone } = call;
-  return (
-    isCompletedWrite(call) || (isWrite && (lasting ?? isUnanswered ?? isUncertain ?? isPartlyDone ?? false))
-  );
+  return isCompletedWrite(call) || (call.isWrite && readRemains(call.outcome).effect !== 'none');
 }
 
 /** Returns the name under which a replaced turn lists a call of a tool without `compensate`. `id`: see `ToolNames`. */
@@ -41,6 +40,14 @@ export function identifyStepCall(agent: string, input: unknown): string {
 /** Returns the idempotency key of a tool's call. `action`: the key of its step. */
 export function makeToolCallKey(action: string, id: string): string {
   return `${action}/tool-${id}`;
+}
+
+/** Returns the idempotency key with which a call runs. A second try keeps that of the first. */
+export function readCallKey(
+  { idempotencyKey }: { readonly idempotencyKey: string },
+  { id, key }: BegunTool,
+): string {
+  return key ?? makeToolCallKey(idempotencyKey, id);
 }
 
 /** Returns false for the key of a delegate's failed call, which is the id of its step. */

@@ -1,4 +1,4 @@
-/** Decides how a transcript finds its recorded calls. `earlier-conversations/conversation-import.ts` has the ways of earlier releases. */
+/** Decides how a transcript finds its recorded calls. `earlier-conversations/conversation-import.ts` finds those that have no place. */
 import type { LanguageModelV3GenerateResult, LanguageModelV3ToolCall } from '@ai-sdk/provider';
 import type { Call } from '../../activities/calls/call';
 import type { OpenedCalls } from '../../activities/calls/placed-call';
@@ -15,7 +15,7 @@ export interface Opening {
 }
 
 export interface CallFinder {
-  /** Returns the beginning with which the conversation finds its calls. `earlierMessages` have the prompt of 0.3.0. */
+  /** Returns the beginning with which the conversation finds its calls. `earlierMessages` have `earlierPrompt`. */
   adaptOpening(
     opening: Opening,
     earlierMessages: TranscriptMessage[],

@@ -6,7 +6,7 @@ import { asJson } from '../prompts/prompt-functions';
 /**
  * Returns the id of a conversation in the journal of its step. `isOwn`: true if it is the step's agent with the step's
  * input. That id contains nothing that a deployment can change. If other code calls `act`, it may do so several times,
- * so the id also contains the first messages, as 0.3.0 wrote them.
+ * so the id also contains the first messages, with `earlierPrompt` as their text.
  */
 export function identifyConversation(
   { context, attempt }: { readonly context: AgentContext; readonly attempt: AttemptState },

@@ -1,9 +1,9 @@
 /** Counts the results of a conversation's tool calls, for the report of its step and for the option `calls`. */
 import type { ModelMessage, ToolResultPart } from 'ai';
+import { countAs } from '../../core/delegation/call-outcome';
 import { type CallCount, addCounts } from '../../core/delegation/work-report';
 import type { WithParts } from './part-list';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { isWriteTool } from '../tools/provider-tools';
 import type { JudgedResult } from './call-log';
 
 /** An MCP server chooses the names of its tools. A name with other characters could imitate a part of the report. */
@@ -15,19 +15,17 @@ export function countCalls(
   messages: readonly ModelMessage[],
   declared: readonly string[],
 ): void {
-  const { tools, delegation, parts } = conversation;
-  const { state, hasUncountedCalls } = conversation.transcript;
-  if (hasUncountedCalls) state.hasUncountedCalls = true;
+  const { tools, parts } = conversation;
+  const { state } = conversation.transcript;
   const results = messages.flatMap(listResults).map((result, index, all): JudgedResult => {
     const { toolName } = result;
     const isNamed = declared.includes(toolName) && PLAIN_NAME.test(toolName);
     return { result, name: isNamed ? toolName : undefined, ...tools.log.judge(result, all.slice(index + 1)) };
   });
   const counts = results.map(
-    ({ name, facts }): CallCount => ({ ...omitUndefined({ name }), [facts.outcome]: 1 }),
+    ({ name, ending }): CallCount => ({ ...omitUndefined({ name }), [countAs(ending.outcome)]: 1 }),
   );
-  const isDelegate = (name: string): boolean => Object.hasOwn(delegation?.tools ?? {}, name);
-  tools.log.add(messages, results, (name) => isDelegate(name) || isWriteTool(conversation, name));
+  tools.log.add(messages, results);
   parts.afterTools(conversation, counts);
   if (counts.length > 0) state.calls = addCounts(state.calls ?? [], counts);
 }

@@ -97,7 +97,7 @@ export function describeRepair(
 function canAskAgain(conversation: Conversing<unknown>, end: LoopEnd): boolean {
   const { transcript, requiredCalls } = conversation;
   const { droppedCalls } = transcript.state;
-  // An earlier release has asked for this answer. It may have used it already.
+  // This answer was requested without the rule, so an earlier attempt may have used it already.
   if (droppedCalls === undefined || transcript.step?.isImported) return false;
   if (droppedCalls >= REPAIRS_MAXIMUM) return false;
   // The option `calls` sends the answer back, with the names of the missing calls.

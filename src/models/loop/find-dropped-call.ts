@@ -1,4 +1,5 @@
 /** Recognises a dropped call. `dropped-call.ts` defines the term, and sends such an answer back. */
+import { hasFailedWithEffect } from '../../core/delegation/call-outcome';
 import { mayHaveChanged } from '../gate/writes';
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { HoldTest } from '../streams/live-answers';
@@ -45,7 +46,8 @@ export function haveCompleted(conversation: Conversing<unknown>, called: readonl
     // These counts also have the calls of a replaced agent.
     if ((requiredCalls?.completed[tool] ?? 0) > 0) return true;
     if (listHandedTools(conversation).includes(tool)) return true;
-    if (tools.log.calls.some(({ name, lasting }) => name === tool && lasting)) return true;
+    if (tools.log.calls.some(({ name, outcome }) => name === tool && hasFailedWithEffect(outcome)))
+      return true;
     return calls.some(({ name, done }) => name === tool && done !== undefined);
   };
   return called.length > 0 && called.every(hasCompleted);

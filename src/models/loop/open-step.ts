@@ -8,7 +8,7 @@ import { withoutMarks } from '../../util/untrusted';
 import { readOutcome } from '../../storage/calls/read-writes';
 import type { BegunTool, FinishedDelegate, FinishedStep, ToolNames } from '../../storage/transcript/entries';
 
-/** A tool call in an answer that an earlier release has recorded. */
+/** A tool call in an imported answer. See `earlier-conversations/conversation-import.ts`. */
 export interface ImportedCall {
   /** The key under which it was begun. */
   readonly key: string | undefined;
@@ -25,7 +25,7 @@ export interface Repair {
 /** One call in the model's answer, with the records that earlier attempts have for it. */
 export class RequestedCall {
   repair: Repair | undefined;
-  /** Present if an earlier attempt of this release has begun the call. */
+  /** Present if an earlier attempt has begun the call, unless it is imported. */
   readonly begun: BegunTool | undefined;
   /** Set when the call runs. */
   names: ToolNames | undefined;
@@ -54,7 +54,7 @@ export class RequestedCall {
     return { ...this.original, ...this.repair?.call };
   }
 
-  /** Earlier releases have not recorded repairs, but the entry of a begun call has its repaired name. */
+  /** Without the record of a repair, the entry of a begun call still has its repaired name. */
   async readRepair(): Promise<void> {
     const { journal } = this.calls;
     const key = journal.entryAt(`${this.place}/repair`)?.call;
@@ -138,7 +138,7 @@ export class OpenStep {
     this.free = new Set(this.requestedCalls);
   }
 
-  /** True if the steps after this one may have records of an earlier release. Each of those is a separate run of the loop. */
+  /** True if the steps after this one may be imported too. Each of those is a separate run of the loop. */
   get isImported(): boolean {
     return this.imported !== undefined;
   }

@@ -4,7 +4,7 @@ import type { CutOff } from '../../core/delegation/work-report';
 import { CadreError } from '../../core/errors/failures';
 import { countOf } from '../../core/text/count-of';
 import { oneLine } from '../../core/text/one-line';
-import type { EndedCall } from '../../storage/transcript/entries';
+import type { EndedCall } from '../../storage/transcript/ended-call';
 import { CALLS_TO_FINISH } from '../loop/last-call';
 import type { UnfinishedWork } from '../loop/agent-part';
 import { showCall, withoutEqual } from './recovery-check';

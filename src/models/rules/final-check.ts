@@ -7,13 +7,14 @@
  * 3. A handoff passes open work on to the next model agent. After a handoff to code, this agent checks it.
  */
 import { isModelAgent } from '../../activities/definition/model-agent-mark';
+import { type CallOutcome, countAs, hasWorked, readRemains } from '../../core/delegation/call-outcome';
 import type { CallCount, CutOff } from '../../core/delegation/work-report';
 import { oneLine } from '../../core/text/one-line';
 import { turnOfTask } from '../../core/thread/turn-of-task';
-import type { EndedCall } from '../../storage/transcript/entries';
+import { assertNever } from '../../core/values/json';
+import type { EndedCall } from '../../storage/transcript/ended-call';
 import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
-import type { EarlierCall } from '../gate/types';
 import type { AgentPart, AskAside, EndedHandoff, GivenAnswer, UnfinishedWork } from '../loop/agent-part';
 import { haveCompleted } from '../loop/find-dropped-call';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';
@@ -21,10 +22,11 @@ import type { Conversing } from '../loop/transcript';
 import { listCallsInText } from '../output/call-text';
 import type { PartSetup } from '../part-setup';
 import type { AgentTools } from '../tools/agent-tools';
+import { type AgentRights, isCheckedWrite } from '../tools/call-rights';
 import { listMarkedFiles } from '../workspace/conflict-markers';
 import { type Shortfall, describeUnfinished, makeIncompleteError } from './describe-unfinished';
 import { hasHandedWork, readHandedWork, storeHandedWork } from './handed-work';
-import { WriteKinds, markOpenWrites } from './mark-open-writes';
+import { type DeclaredRights, markOpenWrites } from './mark-open-writes';
 import { type OpenWrites, findOpenWrites } from './open-writes';
 import { hasRecovered } from './recovery-check';
 
@@ -33,15 +35,17 @@ type Conversation = Conversing<unknown>;
 const OUTPUT_LENGTH = 300;
 
 export function openFinalCheck<Input, Output>(
-  { agent: { delegates }, tools }: PartSetup<Input, Output>,
-  agentTools: AgentTools,
+  { agent: { delegates } }: PartSetup<Input, Output>,
+  { rights, declaredNames }: AgentTools,
 ): AgentPart {
-  return new FinalCheck(new WriteKinds(agentTools, delegates, tools), delegates);
+  const names = [...declaredNames, ...delegates.keys()];
+  return new FinalCheck(rights, new Map(names.map((name) => [name, rights.resolveTool(name)])), delegates);
 }
 
 class FinalCheck implements AgentPart {
   constructor(
-    private readonly kinds: WriteKinds,
+    private readonly rights: AgentRights,
+    private readonly declared: DeclaredRights,
     private readonly delegates: Delegates,
   ) {}
 
@@ -53,8 +57,8 @@ class FinalCheck implements AgentPart {
 
   afterTools(conversation: Conversation, counts: readonly CallCount[]): void {
     const { context, tools } = conversation;
-    if (hasCurrentTerms(conversation)) markOpenWrites(tools, this.kinds, hasHandedWork(context));
-    // The next answer is new, even if an earlier release has requested this one.
+    if (hasCurrentTerms(conversation)) markOpenWrites(tools, this.declared, hasHandedWork(context));
+    // The next answer is new, even if this one was requested without the check.
     if (counts.length > 0) this.applyCurrentTerms(conversation);
   }
 
@@ -78,7 +82,9 @@ class FinalCheck implements AgentPart {
 
   async afterHandoff(conversation: Conversation, { output, ask }: EndedHandoff): Promise<void> {
     const { calls } = conversation.tools.log;
-    const handoff = calls.findLast((call) => call.outcome === 'done' && this.delegateOf(call)?.isHandoff);
+    const handoff = calls.findLast(
+      (call) => countAs(call.outcome) === 'done' && this.delegateOf(call)?.isHandoff,
+    );
     const next = handoff && this.delegateOf(handoff)?.agent;
     if (handoff === undefined || next === undefined || isModelAgent(next)) return;
     const text = typeof output === 'string' ? output : (JSON.stringify(output) ?? '');
@@ -94,22 +100,23 @@ class FinalCheck implements AgentPart {
   private listDroppedWrites(conversation: Conversation, text: string): EndedCall[] {
     if (!conversation.transcript.state.hasDroppedCall || !hasCurrentTerms(conversation)) return [];
     const isMissing = (name: string): boolean =>
-      this.kinds.isWrite(name) &&
-      !this.kinds.isTolerated(name) &&
+      isCheckedWrite(this.rights.resolveTool(name)) &&
+      !this.rights.resolveTool(name).isTolerated &&
       !haveCompleted(conversation, [name]) &&
       !conversation.tools.log.calls.some((call) => call.name === name);
     const excerpt = {
       input: '(only as text)',
       result: 'The model wrote the call as text, so it did not run',
     };
+    const outcome = { kind: 'refused', effect: 'none' } as const;
     return listCallsInText(text)
       .filter(isMissing)
-      .map((name) => ({ name, input: '', outcome: 'refused', answer: Infinity, isOpen: true, excerpt }));
+      .map((name) => ({ name, input: '', outcome, answer: Infinity, isOpen: true, excerpt }));
   }
 
-  /** Makes the final check apply from the next answer on. The calls of an earlier release stay outside of it. */
+  /** Makes the final check apply from the next answer on. Earlier calls stay outside of it. */
   private applyCurrentTerms(conversation: Conversation): void {
-    if (!this.kinds.hasWrites || hasCurrentTerms(conversation)) return;
+    if (hasCurrentTerms(conversation) || !this.declared.values().some(isCheckedWrite)) return;
     const { length } = conversation.tools.log.calls;
     Object.assign(conversation.transcript.state, { checksWork: true, uncheckedCalls: length || undefined });
   }
@@ -157,25 +164,25 @@ class FinalCheck implements AgentPart {
     if (cutOff === 'repairs' && repairs >= REPAIRS_MAXIMUM) return undefined;
     const hasWritten = conversation.tools.log.calls
       .slice(uncheckedCalls)
-      .some((call) => call.outcome === 'done' && !call.isIdle && this.mayWriteOutside(call));
+      .some(
+        ({ outcome, rights, hasOnlyRead }) =>
+          hasWorked(outcome) && rights.writes === 'outside' && !hasOnlyRead,
+      );
     return hasWritten ? cutOff : undefined;
   }
 
   /** Returns true, and marks the step's report, if a user or a calling model decides what happens next. */
   private reportInsteadOfFailing({ attempt, context, transcript, tools }: Conversation): boolean {
     if (attempt.isReadByModel !== true && turnOfTask(context.task) === undefined) return false;
-    const writes = (tools.history?.listEnded() ?? []).filter((call) => this.mayWriteOutside(call));
-    const isPartlyDone = writes.some(mayBeComplete);
+    const writes = (tools.history?.listEnded() ?? []).filter(({ writesOutside }) => writesOutside);
+    const isPartlyDone = writes.some(({ outcome }) => mayBeComplete(outcome));
+    const hasEffect = writes.some(({ outcome }) => readRemains(outcome).effect !== 'none');
     Object.assign(transcript.state, {
       isUnfinished: true,
       isPartlyDone: isPartlyDone || undefined,
-      isUncertain: (!isPartlyDone && writes.some((call) => call.lasting ?? call.isUncertain)) || undefined,
+      isUncertain: (!isPartlyDone && hasEffect) || undefined,
     });
     return true;
-  }
-
-  private mayWriteOutside({ name, hasOnlyRead }: Pick<EndedCall, 'name' | 'hasOnlyRead'>): boolean {
-    return !hasOnlyRead && (name === undefined || this.kinds.writesOutside(name));
   }
 
   private delegateOf({ name }: EndedCall): ReturnType<Delegates['get']> {
@@ -184,12 +191,29 @@ class FinalCheck implements AgentPart {
 }
 
 /** Returns true if a call has completed a write. An MCP server that has not answered may have, and so may `once`. */
-function mayBeComplete(call: EarlierCall): boolean {
-  const { outcome, isIdle, hasOpenWork, isPartlyDone, isUnanswered, hasUsedOnce } = call;
-  return isPartlyDone ?? isUnanswered ?? hasUsedOnce ?? (outcome === 'done' && !isIdle && !hasOpenWork);
+function mayBeComplete(outcome: CallOutcome): boolean {
+  switch (outcome.kind) {
+    case 'completed':
+    case 'reused':
+    case 'unanswered':
+      return true;
+    case 'failed':
+      return outcome.effect === 'partial' || outcome.hasUsedOnce === true;
+    case 'unfinished':
+    case 'denied':
+    case 'refused':
+      return outcome.effect === 'partial';
+    case 'idle':
+    case 'expired':
+    case 'skipped':
+    case 'invalid':
+      return false;
+    default:
+      return assertNever(outcome);
+  }
 }
 
-/** Returns false if 0.7.0 or an earlier release has requested the latest answer. Such an answer keeps its terms. */
+/** Returns false if the latest answer was requested without the final check, or is imported. Such an answer keeps its terms. */
 function hasCurrentTerms({ transcript, tools }: Conversation): boolean {
   return transcript.state.checksWork === true && !tools.isImporting;
 }

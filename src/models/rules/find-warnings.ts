@@ -1,6 +1,12 @@
 /** Finds the signs of missing work in the calls of a conversation. They are in its transcript, so all attempts agree. */
 import { listReplacedDoubts } from '../../activities/attempt/replaced-doubts';
 import {
+  type CallOutcome,
+  countAs,
+  hasFailedWithEffect,
+  hasWorked,
+} from '../../core/delegation/call-outcome';
+import {
   type Doubt,
   WARNINGS_MAXIMUM,
   limitByKind,
@@ -10,17 +16,19 @@ import {
 import { hasUnfinishedCalls } from '../../core/delegation/work-report';
 import { listEndings } from '../../core/task/warnings';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import type { EndedCall } from '../../storage/transcript/entries';
+import type { EndedCall } from '../../storage/transcript/ended-call';
 import type { Delegates } from '../delegation/delegates';
+import type { LoggedCall } from '../loop/call-log';
 import type { CheckedWork } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
+import { isCheckedWrite } from '../tools/call-rights';
 import { wasCompleted } from './open-writes';
 
 export interface WarningSource extends Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'> {
   /** The names of all tools and delegates of the agent. */
   readonly names: readonly string[];
   readonly delegates: Delegates;
-  /** True for a write tool, and for a delegate that can write. */
+  /** True if any call of a tool or a delegate may write. Only the counts by tool need it. */
   readonly mayWrite: (name: string) => boolean;
 }
 
@@ -36,7 +44,7 @@ export function findWarnings(source: WarningSource): Doubt[] {
     ...findFailed(source, calls),
     ...findUnlogged(source),
     ...findIdle(source, calls),
-    ...findUncertain(source, calls),
+    ...findUncertain(calls),
     ...findUngatedRepeats(source, calls),
     ...findReplaced(source, calls),
   ]);
@@ -63,8 +71,8 @@ function findSilence({ transcript, mayWrite }: WarningSource): Doubt[] {
 }
 
 function findFailed(source: WarningSource, calls: readonly EndedCall[]): Doubt[] {
-  const done = calls.filter(({ outcome }) => outcome === 'done');
-  const failed = calls.filter(({ outcome }) => outcome !== 'done');
+  const done = calls.filter(isDone);
+  const failed = calls.filter((call) => !isDone(call));
   const isHandoff = ({ name = '' }: EndedCall): boolean => source.delegates.get(name)?.isHandoff === true;
   // A conversation is handed off only once.
   const open = failed.filter((call) =>
@@ -74,7 +82,7 @@ function findFailed(source: WarningSource, calls: readonly EndedCall[]): Doubt[]
 }
 
 function describeFailure({ attempt, delegates }: WarningSource, { name, outcome }: EndedCall): Doubt {
-  const isRefused = outcome === 'refused';
+  const isRefused = countAs(outcome) === 'refused';
   const delegate = delegates.get(name ?? '');
   const { handoffLimit: limit } = attempt;
   const circle = limit !== undefined && 'agents' in limit ? limit.agents : undefined;
@@ -83,9 +91,9 @@ function describeFailure({ attempt, delegates }: WarningSource, { name, outcome 
   return { kind: isRefused ? 'refusedCall' : 'failedCall', ...omitUndefined({ name }) };
 }
 
-/** An earlier release has begun the conversation, and has only counted its calls. */
+/** Finds the failed calls that are counted but not logged, such as those of a read that has since become a write. */
 function findUnlogged({ transcript, tools, delegates, mayWrite }: WarningSource): Doubt[] {
-  const logged = new Set(tools.log.calls.filter(({ outcome }) => outcome !== 'done').map(({ name }) => name));
+  const logged = new Set(tools.log.calls.filter((call) => !isDone(call)).map(({ name }) => name));
   const matters = (name: string | undefined): boolean =>
     name === undefined || delegates.has(name) || (mayWrite(name) && !tools.workspace?.has(name));
   const counts = (transcript.state.calls ?? []).filter(hasUnfinishedCalls);
@@ -94,28 +102,26 @@ function findUnlogged({ transcript, tools, delegates, mayWrite }: WarningSource)
 }
 
 /** Finds the required delegates of which too few calls have begun a write. */
-function findIdle({ tools, mayWrite }: WarningSource, calls: readonly EndedCall[]): Doubt[] {
+function findIdle({ tools }: WarningSource, calls: readonly LoggedCall[]): Doubt[] {
   return [...(tools.counter?.rules ?? [])].flatMap(([name, { min }]): Doubt[] => {
-    const done = calls.filter((one) => one.name === name && one.outcome === 'done');
-    const working = done.filter(({ isIdle }) => !isIdle);
-    const lacksWork = mayWrite(name) && working.length < done.length && working.length < min;
-    return lacksWork ? [{ kind: 'missingWork', name }] : [];
+    const done = calls.filter((one) => one.name === name && isDone(one) && one.rights.writes !== 'nothing');
+    const working = done.filter(({ outcome }) => hasWorked(outcome));
+    return working.length < Math.min(done.length, min) ? [{ kind: 'missingWork', name }] : [];
   });
 }
 
-function findUncertain({ tools, mayWrite }: WarningSource, calls: readonly EndedCall[]): Doubt[] {
-  return calls.flatMap(({ name, lasting }): Doubt[] => {
-    if (name === undefined || !lasting || !mayWrite(name) || tools.isDroppedWithAgent(name)) return [];
+function findUncertain(calls: readonly LoggedCall[]): Doubt[] {
+  return calls.flatMap(({ name, outcome, rights }): Doubt[] => {
+    if (name === undefined || !hasFailedWithEffect(outcome) || !isCheckedWrite(rights)) return [];
     return [{ kind: 'uncertainWrite', name }];
   });
 }
 
-/** A conversation that 0.7.0 or an earlier release has begun may have run an equal write twice. */
-function findUngatedRepeats({ tools, mayWrite }: WarningSource, calls: readonly EndedCall[]): Doubt[] {
+/** Finds the equal writes that have run twice, because no gate has judged them. */
+function findUngatedRepeats({ tools }: WarningSource, calls: readonly LoggedCall[]): Doubt[] {
   const counts = new Map<string, { readonly name: string; readonly times: number }>();
-  for (const { name, input, outcome, isIdle, isGated } of calls) {
-    if (name === undefined || isGated || outcome !== 'done' || isIdle) continue;
-    if (!mayWrite(name) || tools.isDroppedWithAgent(name)) continue;
+  for (const { name, input, outcome, rights, isUngated } of calls) {
+    if (name === undefined || !isUngated || !hasWorked(outcome) || !isCheckedWrite(rights)) continue;
     const key = `${name} ${input}`;
     counts.set(key, { name, times: (counts.get(key)?.times ?? 0) + 1 });
   }
@@ -129,8 +135,17 @@ function findReplaced({ attempt, tools, names }: WarningSource, calls: readonly 
   if (attempt.step?.agent !== tools.agent) return [];
   return listReplacedDoubts(attempt, {
     names,
-    reused: calls.flatMap(({ name, isReused }) => (isReused ? (name ?? []) : [])),
+    reused: calls.flatMap(({ name, outcome }) => (hasReplacedResult(outcome) ? (name ?? []) : [])),
     countRequired: (name) => tools.counter?.rules.get(name)?.min ?? 0,
-    countOwn: (name) => calls.filter((one) => one.name === name && one.outcome === 'done').length,
+    countOwn: (name) => calls.filter((one) => one.name === name && isDone(one)).length,
   });
+}
+
+function hasReplacedResult(outcome: CallOutcome): boolean {
+  const returned = outcome.kind === 'failed' ? outcome.returned : outcome;
+  return returned?.kind === 'reused' && returned.from === 'replacedAgent';
+}
+
+function isDone({ outcome }: EndedCall): boolean {
+  return countAs(outcome) === 'done';
 }

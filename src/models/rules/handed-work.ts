@@ -2,19 +2,20 @@
 import type { AgentContext } from '../../activities/agent-context';
 import type { Stored } from '../../core/values/stored';
 import { load, store } from '../../storage/stored-values';
-import type { EndedCall } from '../../storage/transcript/entries';
+import type { EndedCall } from '../../storage/transcript/ended-call';
+import { type StoredCall, decodeCall, encodeCall } from '../../storage/transcript/stored-call';
 import type { OpenWrites } from './open-writes';
 
 /** Stored data, so only add fields. */
-export interface HandedWork {
+export interface HandedWork<Call = EndedCall> {
   /** The open writes and the completed ones after them. Their `answer` is negative, so they precede all new calls. */
-  readonly calls: readonly EndedCall[];
+  readonly calls: readonly Call[];
   /** Present if the workspace has conflict markers. */
   readonly hasConflicts?: true;
 }
 
 interface HandedField {
-  readonly openWork?: Stored<HandedWork>;
+  readonly openWork?: Stored<HandedWork<StoredCall>>;
 }
 
 type Context = Pick<AgentContext, 'conversation' | 'artifacts'>;
@@ -28,7 +29,9 @@ export async function storeHandedWork(
   if (open.length === 0 && !hasConflicts) return {};
   const sorted = [...open, ...completed].toSorted((one, other) => one.answer - other.answer);
   const end = (sorted.at(-1)?.answer ?? 0) + 1;
-  const calls = sorted.map(({ warnings: _warnings, ...call }) => ({ ...call, answer: call.answer - end }));
+  const calls = sorted.map(({ warnings: _warnings, ...call }) =>
+    encodeCall({ ...call, answer: call.answer - end }),
+  );
   return { openWork: await store(artifacts, { calls, ...(hasConflicts && { hasConflicts }) }, 0) };
 }
 
@@ -39,5 +42,7 @@ export function hasHandedWork({ conversation }: Context): boolean {
 /** Throws ArtifactMissing. */
 export async function readHandedWork({ conversation, artifacts }: Context): Promise<HandedWork> {
   const stored = (conversation as HandedField | undefined)?.openWork;
-  return stored === undefined ? { calls: [] } : load(artifacts, stored);
+  if (stored === undefined) return { calls: [] };
+  const work = await load(artifacts, stored);
+  return { ...work, calls: work.calls.map(decodeCall) };
 }

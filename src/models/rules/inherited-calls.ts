@@ -43,7 +43,7 @@ async function readEarlierTries(
 export async function restoreCounts(conversation: Conversing<unknown>): Promise<void> {
   const { transcript, tools } = conversation;
   if (tools.counter === undefined) return;
-  if (transcript.hasUncountedCalls)
+  if (transcript.state.hasUncountedCalls)
     throw new CadreError(
       'WorkIncomplete',
       'A release before 0.5.0 began this step and did not count its calls, so `calls` and `check` cannot apply. Let such steps end before you add these options',

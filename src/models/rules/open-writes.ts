@@ -1,5 +1,6 @@
 /** Finds the *open writes* of a conversation: writes that have not completed, and that no equal call has made up for. */
-import type { EndedCall } from '../../storage/transcript/entries';
+import { hasWorked } from '../../core/delegation/call-outcome';
+import type { EndedCall } from '../../storage/transcript/ended-call';
 
 export interface OpenWrites {
   readonly open: readonly EndedCall[];
@@ -12,7 +13,7 @@ export interface OpenWrites {
 /** `calls`: the ended calls of the conversation, after those that a handoff has passed on. */
 export function findOpenWrites(calls: readonly EndedCall[]): OpenWrites {
   const candidates = calls.filter(({ isOpen }) => isOpen);
-  const done = calls.filter(({ outcome, isOpen, isIdle }) => outcome === 'done' && !isOpen && !isIdle);
+  const done = calls.filter(({ outcome, isOpen }) => hasWorked(outcome) && !isOpen);
   const open = candidates.filter((call) => {
     // An earlier equal call does not count: after on, off and a failed on, the switch is off.
     const since = done.filter(({ answer }) => answer >= call.answer);
@@ -43,7 +44,6 @@ export function wasCompleted(
   return later.filter((one) => one.name === name && isNew(one)).length >= alike.length;
 }
 
-/** Returns true if the schema has refused the call's input. */
-function isInvalid({ outcome, hasRun }: EndedCall): boolean {
-  return outcome === 'failed' && !hasRun;
+function isInvalid({ outcome }: EndedCall): boolean {
+  return outcome.kind === 'invalid';
 }

@@ -1,6 +1,6 @@
 /** Asks the agent's model whether later work has replaced all open writes. Only a model can tell another hotel from another invoice. */
 import { canonicalJson } from '../../core/values/json';
-import type { EndedCall } from '../../storage/transcript/entries';
+import type { EndedCall } from '../../storage/transcript/ended-call';
 import { digest } from '../../util/digest';
 import { isOverflow } from '../call/context-overflow';
 import type { AskAside } from '../loop/agent-part';

@@ -2,16 +2,14 @@
 import { CadreError } from '../../core/errors/failures';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { Delegates } from '../delegation/delegates';
-import { isReadOnly } from '../delegation/is-read-only';
-import { countsAsWrite } from '../gate/writes';
 import type { AgentPart, PartTools } from '../loop/agent-part';
 import type { Conversation } from '../loop/conversation-options';
 import type { OpenedLoop } from '../loop/loop-factory';
 import { listServerTools } from '../mcp/active-servers';
 import type { PartSetup } from '../part-setup';
 import { checkActiveTools, keepActiveTools } from './active-tools';
+import { AgentRights } from './call-rights';
 import { toAiTool } from './model-tools';
-import { isWriteTool } from './provider-tools';
 import { ADDED_TOOL } from './tool-output';
 
 type LoopFields = Omit<OpenedLoop, 'inactiveServers'> & Required<Pick<Conversation<unknown>, 'toolSteps'>>;
@@ -23,13 +21,14 @@ export interface AgentTools {
   /** The names of all tools, including those that `prepare` has left out. */
   readonly declaredNames: readonly string[];
   readonly inactiveServers: NonNullable<OpenedLoop['inactiveServers']>;
-  /** Returns true for a write tool, and for a delegate that can write. It believes an MCP server, so trust must not use it. */
+  readonly rights: AgentRights;
+  /** Returns true if any call of a tool or a delegate may write. It serves the counts by tool: a call has its own rights. */
   readonly mayWrite: (name: string) => boolean;
 }
 
 /** Throws ConfigInvalid if a name is taken, or if `activeTools` of `prepare` has an unknown one. */
 export function collectTools<Input, Output>(
-  { agent: { definition, factory, delegates }, prepared: { activeTools } }: PartSetup<Input, Output>,
+  { agent: { definition, factory, delegates }, prepared: { activeTools }, tools }: PartSetup<Input, Output>,
   { inactiveServers = {}, ...own }: OpenedLoop,
   parts: readonly (AgentPart | undefined)[],
 ): AgentTools {
@@ -42,12 +41,17 @@ export function collectTools<Input, Output>(
   const { activeTools: _replaced, ...withoutList } = declared.settings;
   const loop = activeTools ? { ...declared, settings: keepActiveTools(withoutList, activeTools) } : declared;
   const activeDelegates = new Map([...delegates].filter(([tool]) => activeTools?.includes(tool) ?? true));
-  const mayWrite = (tool: string): boolean => {
-    const delegate = delegates.get(tool);
-    if (delegate === undefined) return isWriteTool(loop, tool) && countsAsWrite(loop.rights(tool));
-    return !delegate.isHandoff && (delegate.background === true || !isReadOnly(delegate.agent));
-  };
-  return { loop, activeDelegates, declaredNames, inactiveServers, mayWrite };
+  // A hook may add the tools that only `rights` names.
+  const hooked = Object.keys(('agent' in definition ? definition.rights : undefined) ?? {});
+  const rights = new AgentRights({
+    rights: loop.rights,
+    settings: loop.settings,
+    delegates,
+    names: new Set([...declaredNames, ...hooked, ...delegates.keys()]),
+    isDroppedWithAgent: (tool) => tools.isDroppedWithAgent(tool),
+  });
+  const mayWrite = (tool: string): boolean => rights.resolveTool(tool).writes !== 'nothing';
+  return { loop, activeDelegates, declaredNames, inactiveServers, rights, mayWrite };
 }
 
 function addTools(loop: LoopFields, { owner, byName, steps }: PartTools): LoopFields {

@@ -22,8 +22,7 @@ export async function listUsedTools(
       if (entry.kind !== 'tool' || used.has(entry.name)) continue;
       const outcome = await readOutcome(journal, entry);
       // A reused result is that of a replaced agent's call, which did run.
-      const isReused = outcome.kind === 'notRun' && outcome.reason === 'reused';
-      if (isReused || mayHaveEffect(outcome)) used.add(entry.name);
+      if (outcome.kind === 'reused' || mayHaveEffect(outcome)) used.add(entry.name);
     }
   }
   return [...used];

@@ -3,23 +3,26 @@ import { canonicalJson } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { BegunTool } from '../../storage/transcript/entries';
-import type { Admission, Lane } from '../gate/answer-order';
-import { passGate, refuseCall } from '../gate/pass-gate';
+import type { Lane } from '../gate/answer-order';
+import { type AnnouncedCall, mayAsk, passGate, refuseCall } from '../gate/pass-gate';
 import { describeReuse } from '../gate/reuse-result';
 import type { Terms } from '../gate/types';
 import { makeOutcomeUnknown } from '../gate/unknown-outcome-rule';
 import { findKeptKey } from '../gate/write-rules';
 import { countsAsWrite, identifyStepCall, identifyToolCall } from '../gate/writes';
 import type { RequestedCall } from '../loop/open-step';
-import { sendsNewAddress } from './known-addresses';
+import type { CallRights } from './call-rights';
+import { reachesAnyHost, sendsNewAddress } from './known-addresses';
 import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes, splitName } from './tool-names';
-import type { ToolRun } from './tool-run';
+import type { AdmittedCall, ToolRun } from './tool-run';
 import type { ToolRecord, RecordedOutput, ToolCall, ToolRights } from './tool-types';
 
 export interface PlannedCall {
+  /** The call, whose `rights` are the granted ones of {@link rights}. */
   readonly call: ToolCall;
+  readonly rights: CallRights;
   /** The call as a person sees it, with the input that the tool gets. */
   readonly request: ToolApprovalRequest;
   /** The input as the model sent it. */
@@ -39,14 +42,20 @@ export interface PlannedCall {
   readonly workspace: StoredFolder | undefined;
 }
 
+type AnnouncedTool = Pick<ToolCall, 'name' | 'rights' | 'approval'>;
+
 /** Throws the error for the model if the gate refuses the call. `interrupted`: the terms of a try without a result. */
 export function planCall(
   tools: ToolRun,
-  call: ToolCall,
-  requested: RequestedCall | undefined,
-  { waited }: Admission,
+  given: ToolCall,
+  admitted: AdmittedCall,
   interrupted: BegunTool | undefined,
 ): PlannedCall {
+  const {
+    requested,
+    admission: { waited },
+  } = admitted;
+  const call = { ...given, rights: admitted.rights.granted };
   const { toolCallId, name, rights } = call;
   const position = tools.trust.countCall();
   const begun = requested?.begun;
@@ -60,24 +69,20 @@ export function planCall(
   const identity = call.step
     ? identifyStepCall(call.step.name, input)
     : identifyToolCall(tools.agent, nextId);
-  const compared = { name, input: call.input, identity };
+  const compared = { name, input: call.input, identity, rights: admitted.rights };
   const history = waited && tools.history?.read(compared, waited);
   const replacedResult = findReplacedResult(tools, call, input, equalBefore);
   const replaced = findReplacedCaller(tools, call) && { hasResult: replacedResult !== undefined };
   const { resolutions } = tools.context;
   const verdict = passGate(tools, {
-    kind: 'tool',
-    name,
-    rights,
+    ...announceCall(tools, call),
     requested,
-    approval: classifyRules(own),
     hasBegun: requested?.hasBegun === true,
-    // A try of an earlier release has no such number, and runs again as it did there.
+    // A try that has stored no such number runs again.
     isInterrupted: interrupted?.resolutions !== undefined && interrupted.resolutions >= resolutions,
     stored: begun,
     hasNewAddress: sendsNewAddress(tools, rights, input),
     history,
-    wasUsedBeforeFork: tools.usedBeforeFork.includes(name),
     replaced: replaced || undefined,
     reusedKey: replaced && !replaced.hasResult ? undefined : makeToolKey(name, input, equalBefore),
   });
@@ -97,12 +102,13 @@ export function planCall(
     reuses: isRepeat || undefined,
     resolutions:
       rights.hasNoKey && countsAsWrite(rights) && verdict.kind !== 'reuse' ? resolutions : undefined,
-    isAlone: chooseLane(tools, call, requested) === 'alone' || undefined,
+    isAlone: chooseLane(tools, call, admitted) === 'alone' || undefined,
     key: requested?.hasBegun ? begun?.key : history && findKeptKey(name, history),
   });
   const reused = isRepeat ? makeRepeatRecord(name, tools.history?.findResult(compared)) : replacedResult;
   return {
     call,
+    rights: admitted.rights,
     request: { tool: name, toolCallId, input },
     sent,
     requested,
@@ -115,13 +121,32 @@ export function planCall(
   };
 }
 
+/** Returns true if the gate would ask about some call of a tool. */
+export function mayToolAsk(tools: ToolRun, tool: AnnouncedTool): boolean {
+  return mayAsk(tools, {
+    ...announceCall(tools, tool),
+    hasNewAddress: reachesAnyHost(tool.rights),
+    replaced: findReplacedCaller(tools, tool) === undefined ? undefined : { hasResult: false },
+  });
+}
+
+function announceCall(tools: ToolRun, { name, rights, approval }: AnnouncedTool): AnnouncedCall {
+  return {
+    kind: 'tool',
+    name,
+    rights,
+    approval: classifyRules(listOwnRules(rights, approval)),
+    wasUsedBeforeFork: tools.usedBeforeFork.includes(name),
+  };
+}
+
 /** A call that an earlier attempt has begun keeps its lane. */
 export function chooseLane(
   { history }: ToolRun,
-  { name, browser }: ToolCall,
-  requested: RequestedCall | undefined,
+  { browser }: ToolCall,
+  { requested, rights }: Omit<AdmittedCall, 'admission'>,
 ): Lane {
-  const isAlone = requested?.hasBegun ? requested.begun?.isAlone : history?.runsAlone(name);
+  const isAlone = requested?.hasBegun ? requested.begun?.isAlone : history?.runsAlone(rights);
   if (isAlone) return 'alone';
   return browser ? 'browser' : 'server';
 }
@@ -137,7 +162,7 @@ export function listOwnRules(rights: ToolRights, approval: ToolApproval = false)
   return [rights.approval ?? false, approval].filter((rule) => rule !== false);
 }
 
-function classifyRules(rules: readonly ToolApproval[]): Terms['asks'] {
+export function classifyRules(rules: readonly ToolApproval[]): Terms['asks'] {
   if (rules.length === 0) return undefined;
   return rules.includes(true) ? 'always' : 'byRule';
 }

@@ -6,7 +6,10 @@ import type { ToolRun } from './tool-run';
 import type { ToolRecord, ToolCall } from './tool-types';
 
 /** Returns the replaced agent that has called this write tool, if there is one. */
-export function findReplacedCaller(tools: ToolRun, { name, rights }: ToolCall): string | undefined {
+export function findReplacedCaller(
+  tools: ToolRun,
+  { name, rights }: Pick<ToolCall, 'name' | 'rights'>,
+): string | undefined {
   if (rights.effect === 'read' || tools.isDroppedWithAgent(name)) return undefined;
   return tools.attempt.replacement?.writes.callers.get(name);
 }

@@ -4,9 +4,8 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ToolTraits } from '../../core/streams/ui-part';
 import type { Conversation } from '../loop/conversation-options';
 import { isBrowserTool } from './browser-tool';
-import { reachesAnyHost } from './known-addresses';
+import { mayToolAsk } from './plan-call';
 import type { SdkApprovals } from './sdk-approvals';
-import { isRestrictedWrite } from './trust';
 
 export function describeTool(
   { rights, tools, toolSteps, delegation }: Conversation<unknown>,
@@ -15,21 +14,14 @@ export function describeTool(
   name: string,
 ): ToolTraits {
   const tool = Object.hasOwn(offered, name) ? offered[name] : undefined;
-  const mayRepeat = tools.history?.mayRepeat(name) === true && !rights(name).repeatable;
-  if (tool === undefined)
-    return { waitsFor: 'agent', ...((delegation?.needsApproval(name) || mayRepeat) && { mayAsk: true }) };
-  const { approval } = rights(name);
-  const isRestricted =
-    tools.trust.hasReadUntrusted && (isRestrictedWrite(rights(name)) || reachesAnyHost(rights(name)));
-  const mayAsk = Boolean(
-    approval || tool.needsApproval || approvals?.hasRule(name) || isRestricted || mayRepeat,
-  );
+  if (tool === undefined) return { waitsFor: 'agent', ...(delegation?.mayAsk(name) && { mayAsk: true }) };
+  const approval = Boolean(tool.needsApproval) || approvals?.hasRule(name) === true;
   const waits = toolSteps?.has(name) || tools.workspace !== undefined;
   return omitUndefined({
     title: tool.title,
     toolMetadata: tool.metadata,
     dynamic: tool.type === 'dynamic' || undefined,
-    mayAsk: mayAsk || undefined,
+    mayAsk: mayToolAsk(tools, { name, rights: rights(name), approval }) || undefined,
     waitsFor: isBrowserTool(tool) ? ('browser' as const) : waits ? ('step' as const) : undefined,
   });
 }

@@ -6,6 +6,7 @@ import { assertNever, valueAt } from '../../core/values/json';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { CallJournal } from './call-journal';
 import type { CallStore } from './call-places';
+import { findEffectOutcome } from '../../core/delegation/classify-call';
 import { type Write, readWrites } from './read-writes';
 
 interface Item {
@@ -55,17 +56,21 @@ async function readItems(source: WorkSource, store: CallStore): Promise<Item[]> 
 
 function findFate({ outcome, target }: Write, { dropped, stopped }: WorkSource): Item['fate'] | undefined {
   if (dropped && target !== 'outside')
-    return target === 'memory' && outcome.kind === 'completed' ? 'undone' : undefined;
+    return target === 'memory' && findEffectOutcome(outcome) === 'completed' ? 'undone' : undefined;
   switch (outcome.kind) {
     case 'notRun':
       // Earlier releases left the same mark if an approved tool failed its step.
       return outcome.reason === 'approval' && !stopped ? 'unknown' : undefined;
+    case 'reused':
+    case 'denied':
+    case 'expired':
     case 'refused':
       return undefined;
     case 'completed':
-      // The result of a call that code has recorded may itself report a failure.
-      return outcome.output === undefined ? 'unknown' : 'stays';
-    case 'threw':
+      return 'stays';
+    case 'returned':
+    case 'failed':
+    case 'unanswered':
     case 'interrupted':
       return 'unknown';
     default:

@@ -1,6 +1,6 @@
 /** Reads from the journal of an agent what became of its calls of write tools. */
 import { memoryRecordName } from '../../core/crdt/facts';
-import { type CallOutcome, type CallStop, classifyCall } from '../../core/delegation/classify-call';
+import { type CallStop, type RecordedOutcome, classifyCall } from '../../core/delegation/classify-call';
 import { isRecord } from '../../core/values/json';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { type CallEntry, type CallJournal, isWrite } from './call-journal';
@@ -10,7 +10,7 @@ export interface Write {
   readonly entry: CallEntry;
   /** The record of the call. */
   readonly result: unknown;
-  readonly outcome: CallOutcome;
+  readonly outcome: RecordedOutcome;
   /** The changes to a memory or a workspace are dropped if their agent fails. */
   readonly target: 'memory' | 'workspace' | 'outside';
 }
@@ -34,7 +34,7 @@ export async function readWrites(journal: CallJournal, agent: string): Promise<W
 }
 
 /** Classifies the call of `entry` by its record. Without a record, the end of this try counts. */
-export async function readOutcome(journal: CallJournal, entry: CallEntry): Promise<CallOutcome> {
+export async function readOutcome(journal: CallJournal, entry: CallEntry): Promise<RecordedOutcome> {
   const record = await journal.recall(entry.call);
   return classifyCall(record, record ? undefined : await readStop(journal, entry));
 }

@@ -96,6 +96,7 @@ const BY_TIME = 'This call of the tool wire was refused, because no person appro
 const NO_EFFECT = { forkAsks: false, undoLists: false, replacement: 'asks' };
 const NOT_RUN = { ...NO_EFFECT, outcome: 'notRun' };
 const REFUSED = { ...NO_EFFECT, outcome: 'refused' };
+const DENIED = { ...NO_EFFECT, outcome: 'denied' };
 const UNCERTAIN = { account: 'unknown', remains: 'started', replacement: 'asks' };
 const LISTED = { forkAsks: true, undoLists: true };
 const COMPLETED = { ...LISTED, outcome: 'completed', undoRow: 'noCompensate', turnNote: 'wire' };
@@ -103,7 +104,7 @@ const RETURNED = { ...COMPLETED, account: 'stays', remains: 'completed', replace
 const THREW = {
   ...UNCERTAIN,
   ...LISTED,
-  outcome: 'threw',
+  outcome: 'failed',
   undoRow: 'threw',
   turnNote: 'wire failed, and may have had an effect',
 };
@@ -118,8 +119,13 @@ const INTERRUPTED = {
 test.each<[string, Shape, object]>([
   ['returned', { result: { output: 'paid' } }, RETURNED],
   ['returned nothing', { result: { output: null } }, RETURNED],
-  ['was recorded by code', { result: { receipt: 7 } }, { ...COMPLETED, ...UNCERTAIN }],
+  ['was recorded by code', { result: { receipt: 7 } }, { ...COMPLETED, ...UNCERTAIN, outcome: 'returned' }],
   ['threw', { result: { error: 'timeout' } }, THREW],
+  [
+    'got no answer',
+    { result: { error: 'timeout', isUnanswered: true } },
+    { ...THREW, outcome: 'unanswered' },
+  ],
   ['threw the words of a refusal', { result: { error: BY_PERSON } }, THREW],
   ['failed its attempt', { marks: ['thrown', 'unpaid'] }, THREW],
   ['failed its attempt after an approval', { asks: 'always', marks: ['thrown', 'unpaid'] }, THREW],
@@ -134,22 +140,34 @@ test.each<[string, Shape, object]>([
   ['never began', { marks: ['neverBegun'] }, { ...NOT_RUN, replacement: 'runs' }],
   ['runs as a step', { result: { step: true } }, { ...NOT_RUN, replacement: 'runs' }],
   ['met a limit of its task', { result: { limit: 'size' } }, NOT_RUN],
-  ['got an earlier result', { result: { output: 'paid', reused: true } }, { ...NOT_RUN, forkAsks: true }],
-  ['a person refused', { result: { refusal: BY_PERSON, ...refusedBy(BY_PERSON) } }, REFUSED],
+  [
+    'got an earlier result',
+    { result: { output: 'paid', reused: true } },
+    { ...NO_EFFECT, outcome: 'reused', forkAsks: true },
+  ],
+  ['a person refused', { result: { refusal: BY_PERSON, ...refusedBy(BY_PERSON) } }, DENIED],
   [
     'a person refused, recorded as an error',
     { result: { error: BY_PERSON, ...refusedBy(BY_PERSON) } },
-    REFUSED,
+    DENIED,
   ],
   ['a rule refused', { result: { refusal: BY_RULE, ...refusedBy(BY_RULE) } }, REFUSED],
-  ['no person approved in time', { result: { refusal: BY_TIME, ...refusedBy(BY_TIME) } }, REFUSED],
+  [
+    'no person approved in time',
+    { result: { refusal: BY_TIME, ...refusedBy(BY_TIME) } },
+    { ...NO_EFFECT, outcome: 'expired' },
+  ],
 ])('all readers agree on a call that %s', async (_title, shape, expected) => {
   expect(await readAll(shape)).toEqual(expected);
 });
 
 test.each([
-  ['an ordinary error', () => Promise.reject(new Error('timeout')), 'threw'],
-  ['an error that fails its step', () => Promise.reject(ApplicationFailure.nonRetryable('timeout')), 'threw'],
+  ['an ordinary error', () => Promise.reject(new Error('timeout')), 'failed'],
+  [
+    'an error that fails its step',
+    () => Promise.reject(ApplicationFailure.nonRetryable('timeout')),
+    'failed',
+  ],
   [
     'a question',
     (_: unknown, { ask }: ToolContext) => ask({ name: 'sure', question: 'Sure?' }),

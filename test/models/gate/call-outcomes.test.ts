@@ -7,7 +7,8 @@ import { CallLog } from '../../../src/models/loop/call-log';
 import { openFinalCheck } from '../../../src/models/rules/final-check';
 import { findWarnings } from '../../../src/models/rules/find-warnings';
 import { findOpenWrites } from '../../../src/models/rules/open-writes';
-import type { EndedCall as StoredCall } from '../../../src/storage/transcript/entries';
+import { AgentRights } from '../../../src/models/tools/call-rights';
+import { type StoredCall, decodeCall, encodeCall } from '../../../src/storage/transcript/stored-call';
 
 const CALL = { name: 'pay', input: 'same', answer: 1 } as const;
 const GATED = { ...CALL, isGated: true } as const;
@@ -76,18 +77,25 @@ const SILENCE = { reading: { value: '' }, text: '' };
 
 /** Returns the parts of an agent whose write tool `pay` has made these calls, after those that were `handed` to it. */
 function openAgent(stored: readonly StoredCall[], handed: readonly object[] = [], state: object = {}) {
-  const log = new CallLog();
-  log.calls.push(...stored);
+  const rights = new AgentRights({
+    rights: () => ({}),
+    settings: {} as never,
+    delegates: new Map(),
+    names: new Set(['pay']),
+    isDroppedWithAgent: () => false,
+  });
+  const log = new CallLog((name) => rights.resolveTool(name));
+  log.restore(stored.map(decodeCall));
   const transcript = { messages: [], state: { checksWork: true, ...state } };
   const attempt = { isReadByModel: true, step: { agent: 'payer' } };
-  const tools = { agent: 'payer', attempt, log, isDroppedWithAgent: () => false, isTaskFull: false };
+  const tools = { agent: 'payer', attempt, log, isTaskFull: false };
   const history = new CallHistory(
     tools as never,
     {
       transcript,
       replacedWrites: [],
       handed,
-      describe: () => ({ isWrite: true, isTolerated: false }),
+      rights,
       isDelegate: () => false,
     } as never,
   );
@@ -96,7 +104,7 @@ function openAgent(stored: readonly StoredCall[], handed: readonly object[] = []
   const conversation = { ...source, names: ['pay'], mayWrite: () => true } as never;
   const finalCheck = openFinalCheck(
     { agent: source, tools } as never,
-    { declaredNames: ['pay'], mayWrite: () => true, loop: { rights: () => ({}) } } as never,
+    { declaredNames: ['pay'], rights } as never,
   );
   return {
     log,
@@ -133,6 +141,7 @@ function isOpen(stored: StoredCall, isTaskFull: boolean): boolean {
   log.latest = log.calls.map((call) => ({
     call,
     toolName: call.name ?? 'pai',
+    rights: call.rights,
     input: {},
     output,
     isOfProvider: false,
@@ -158,6 +167,14 @@ function listWarnings(stored: StoredCall[]): string {
   const kinds = findWarnings(openAgent(stored).conversation).map(({ kind }) => kind);
   return kinds.join(' ') || 'none';
 }
+
+// The forms without `isGated` have another order, and no release writes them again.
+test.each(Object.entries(FORMS).filter(([title]) => !title.includes('0.7.0')))(
+  'the outcome of %s is stored with the same bytes',
+  (_title, stored) => {
+    expect(JSON.stringify(encodeCall(decodeCall(stored)))).toBe(JSON.stringify(stored));
+  },
+);
 
 test.each(Object.entries(FORMS))('the rules keep their answers for %s', async (_title, stored) => {
   const { history } = openAgent([stored]);

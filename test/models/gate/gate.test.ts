@@ -13,13 +13,16 @@ const FETCH = { ...READ, hasNewAddress: true };
 const FULL = { count: { min: 1, max: 1, fits: false, missing: '' } };
 const UNMET = { count: { min: 0, max: Infinity, fits: true, missing: 'hotel (1 more call)' } };
 
-const SAME: EarlierCall = { name: 'pay', input: 'same', isWrite: true, outcome: 'done' };
+const SAME: EarlierCall = { name: 'pay', input: 'same', isWrite: true, outcome: { kind: 'completed' } };
 const OTHER: EarlierCall = { ...SAME, input: 'other' };
 const MCP = { rights: { hasNoKey: true, repeatable: true } } as const;
 const KILLED = { hasBegun: true, isInterrupted: true };
-const UNANSWERED = { outcome: 'failed', isUnanswered: true } as const;
-const PARTIAL: EarlierCall = { ...OTHER, outcome: 'failed', isPartlyDone: true, answer: 0 };
-const NO = { outcome: 'refused', isDenied: true } as const;
+const UNANSWERED = { outcome: { kind: 'unanswered' } } as const;
+const UNDONE = { outcome: { kind: 'failed', effect: 'none' } } as const;
+const UNCERTAIN = { outcome: { kind: 'failed', effect: 'uncertain' } } as const;
+const OPEN_WORK = { outcome: { kind: 'unfinished', isIdle: false, effect: 'none' } } as const;
+const PARTIAL: EarlierCall = { ...OTHER, outcome: { kind: 'failed', effect: 'partial' }, answer: 0 };
+const NO = { outcome: { kind: 'denied', effect: 'none' } } as const;
 
 /** Returns the facts of a write after the `calls` of earlier answers, and those of the same answer that it has `waited` for. */
 const after = (calls: EarlierCall[], waited: EarlierCall[] = [], more = {}) => ({
@@ -92,7 +95,7 @@ const ROWS: Row[] = [
   ['an MCP write after another unanswered one', { ...MCP, ...after([{ ...OTHER, ...UNANSWERED }]) }, 'run'],
   [
     'an MCP write that a replaced turn has left unknown',
-    { ...MCP, ...after([{ ...SAME, outcome: 'failed', isUncertain: true }]) },
+    { ...MCP, ...after([{ ...SAME, ...UNCERTAIN }]) },
     'ask unknownOutcome',
   ],
   ['on, an unanswered off, and on', after([SAME, { ...OTHER, ...UNANSWERED }]), 'ask repeat'],
@@ -106,27 +109,23 @@ const ROWS: Row[] = [
   ['an equal write after a read', after([SAME, { ...OTHER, isWrite: false }]), 'reuse repeat'],
   ['an equal write after another one', after([SAME, OTHER]), 'ask repeat', { asks: 'always', repeats: true }],
   ['an equal write after a change of the workspace', after([SAME], [], { workspace: 'new' }), 'ask repeat'],
-  ['an equal write after its note', after([SAME, { ...SAME, isRepeat: true }]), 'ask repeat'],
   [
-    'an equal write of unknown outcome',
-    after([{ ...SAME, outcome: 'failed', isUncertain: true }]),
+    'an equal write after its note',
+    after([SAME, { ...SAME, outcome: { kind: 'reused', from: 'equalCall' } }]),
     'ask repeat',
   ],
+  ['an equal write of unknown outcome', after([{ ...SAME, ...UNCERTAIN }]), 'ask repeat'],
   ['an equal write that is repeatable', { ...after([SAME]), rights: { repeatable: true } }, 'run'],
   ['an equal write that began under an earlier release', { ...after([SAME]), hasBegun: true }, 'run'],
   ['an equal read', after([SAME], [], { isWrite: false }), 'run'],
-  [
-    'an equal delegate that had open work',
-    { ...after([{ ...SAME, hasOpenWork: true }]), ...DELEGATE },
-    'run',
-  ],
+  ['an equal delegate that had open work', { ...after([{ ...SAME, ...OPEN_WORK }]), ...DELEGATE }, 'run'],
 
   [
     'on, an off that threw, and on',
-    after([SAME, { ...OTHER, outcome: 'failed', lasting: true }]),
+    after([SAME, { ...OTHER, outcome: { kind: 'failed', effect: 'possible' } }]),
     'ask repeat',
   ],
-  ['on, an off that was undone, and on', after([SAME, { ...OTHER, outcome: 'failed' }]), 'reuse repeat'],
+  ['on, an off that was undone, and on', after([SAME, { ...OTHER, ...UNDONE }]), 'reuse repeat'],
   ['an equal delegate that has only read', { ...after([{ ...SAME, isWrite: false }]), ...DELEGATE }, 'run'],
 
   [
@@ -147,27 +146,23 @@ const ROWS: Row[] = [
 
   [
     'a write after one beyond its max',
-    after([], [{ ...OTHER, outcome: 'refused' }]),
+    after([], [{ ...OTHER, outcome: { kind: 'refused', effect: 'none' } }]),
     'refuse earlierFailure',
   ],
-  ['a write after a failed one', after([], [{ ...OTHER, outcome: 'failed' }]), 'refuse earlierFailure'],
-  [
-    "a write after a delegate's open work",
-    after([], [{ ...OTHER, hasOpenWork: true }]),
-    'refuse earlierFailure',
-  ],
+  ['a write after a failed one', after([], [{ ...OTHER, ...UNDONE }]), 'refuse earlierFailure'],
+  ["a write after a delegate's open work", after([], [{ ...OTHER, ...OPEN_WORK }]), 'refuse earlierFailure'],
   ['a write after a refused one', after([], [{ ...OTHER, ...NO }]), 'refuse earlierNo'],
-  [
-    'a write after a tolerated failure',
-    after([], [{ ...OTHER, outcome: 'failed', isTolerated: true }]),
-    'run',
-  ],
-  ['a write after a failure in an earlier answer', after([{ ...OTHER, outcome: 'failed' }]), 'run'],
+  ['a write after a tolerated failure', after([], [{ ...OTHER, ...UNDONE, isTolerated: true }]), 'run'],
+  ['a write after a failure in an earlier answer', after([{ ...OTHER, ...UNDONE }]), 'run'],
 
   ['an equal call after a no', after([{ ...SAME, ...NO }]), 'refuse no'],
   ['the same after another write', after([{ ...SAME, ...NO }, OTHER]), 'run'],
   ['the same after a message', after([{ ...SAME, ...NO }], [], { messageAt: 1 }), 'run'],
-  ["a call that was skipped after another call's no", after([{ ...SAME, ...NO, isSkipped: true }]), 'run'],
+  [
+    "a call that was skipped after another call's no",
+    after([{ ...SAME, outcome: { kind: 'skipped', after: 'no' } }]),
+    'run',
+  ],
 
   [
     'a call whose approval a deployment has removed',

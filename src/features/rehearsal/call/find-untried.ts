@@ -4,11 +4,11 @@ import { deepCopy } from '../../../core/values/deep-copy';
 import { canonicalJson, isRecord, parseJson, valueAt } from '../../../core/values/json';
 import { agentOf, planStep, stepState } from '../../../core/event-log/state';
 import { aiSdk } from '../../../models/ai-sdk';
+import { decideCall } from '../../../models/gate/gate';
 import type { Answer } from '../../../models/loop/conversation-options';
 import { hashSettings } from '../../../models/loop/request-settings';
-import { listOwnRules } from '../../../models/tools/plan-call';
+import { classifyRules, listOwnRules } from '../../../models/tools/plan-call';
 import type { AiTool } from '../../../models/tools/tool-types';
-import { isRestrictedWrite } from '../../../models/tools/trust';
 import { load } from '../../../storage/stored-values';
 import type { BegunTool } from '../../../storage/transcript/entries';
 import { withoutMarks } from '../../../util/untrusted';
@@ -158,8 +158,15 @@ async function checkRights(
   const own = listOwnRules(rights, typeof needsApproval === 'function' ? () => true : needsApproval);
   const { trust } = await step.readConversation(call.entry);
   const hasRead = (use.cause ?? trust.read ?? trust.known) !== undefined || trust.nextFromAgents;
-  const mustAsk = own.includes(true) || use.mayRepeat || (hasRead && isRestrictedWrite(rights));
-  const asks = mustAsk ? 'always' : own.length > 0 ? 'byRule' : undefined;
+  const { asks } = decideCall({
+    kind: 'tool',
+    name,
+    rights,
+    approval: classifyRules(own),
+    hasBegun: false,
+    untrusted: hasRead ? { cause: 'recorded text', origin: undefined } : undefined,
+    replaced: use.mayRepeat && { hasResult: false },
+  }).terms;
   if (asks !== use.asks)
     return `The rights of ${name} have changed: it asks ${use.asks === 'always' || !asks ? 'less' : 'more'} often for approval`;
   const isExclusive = rights.effect !== 'read' || own.length > 0;

@@ -19,6 +19,7 @@ import {
   type View,
   conversationAt,
 } from '../../../storage/transcript/entries';
+import { upgradeTranscript } from '../../../storage/transcript/upgrade-transcript';
 import { TranscriptReader, listChanges } from '../../../storage/transcript/read-transcript';
 import { viewMessages } from '../../../storage/transcript/view';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -108,7 +109,8 @@ export class StepRecord {
     return this.forgettingFailure(async () => {
       const earlier = await this.earlier.read(view, () => this.reader.readEarlier(view));
       const messages = viewMessages(view, earlier, await this.reader.readMessages(changes, view));
-      return { messages: await this.files.withContents(messages), state: last.state, trust: last.trust };
+      const { state } = upgradeTranscript(changes, last);
+      return { messages: await this.files.withContents(messages), state, trust: last.trust };
     });
   }
 

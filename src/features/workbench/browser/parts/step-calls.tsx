@@ -1,7 +1,7 @@
 /** The recorded calls of a step: the selected one with its conversation, and the list of all. */
 import type { JSX } from 'preact';
 import type { StepCall } from '../../../../client/task/step-calls';
-import { classifyCall } from '../../../../core/delegation/classify-call';
+import { classifyCall, labelOutcome } from '../../../../core/delegation/classify-call';
 import { countOf } from '../../../../core/text/count-of';
 import { isRecord } from '../../../../core/values/json';
 import { isStoredFolder } from '../../../../core/values/stored-folder';
@@ -108,9 +108,8 @@ export function CallList({
 
 function describeOutcome({ result, notRun }: StepCall): string[] {
   if (result === undefined) return [notRun ? 'not run' : 'no result'];
-  const { kind } = classifyCall({ result });
-  if (kind === 'refused') return ['refused'];
-  return kind === 'threw' ? ['failed'] : [];
+  const label = labelOutcome(classifyCall({ result }));
+  return label === undefined ? [] : [label];
 }
 
 function describeCall(call: StepCall): string[] {

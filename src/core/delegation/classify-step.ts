@@ -1,0 +1,20 @@
+import type { CallOutcome } from './call-outcome';
+import type { CallRecord } from './types';
+
+export type StepOutcome = Extract<
+  CallOutcome,
+  { kind: 'completed' | 'idle' | 'unfinished' | 'failed' | 'denied' }
+>;
+
+/** Classifies a call that has run as a step: a delegate, or a tool with `compensate`. Returns undefined while it is open. */
+export function classifyStep(record: CallRecord): StepOutcome | undefined {
+  const { result, account, reports, noEffect, refused, hasOpenWork } = record;
+  if (result === undefined) return undefined;
+  // A call has an account if anything in it has failed or was replaced.
+  const leavesWork = account && account.stays.length + account.unknown.length > 0;
+  if ('failure' in result)
+    return { kind: refused ? 'denied' : 'failed', effect: leavesWork ? 'possible' : 'none' };
+  const isIdle = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
+  if (hasOpenWork) return { kind: 'unfinished', isIdle, effect: 'none' };
+  return { kind: isIdle ? 'idle' : 'completed' };
+}

@@ -1,0 +1,60 @@
+/** Ends a tool's call with the outcome that its record shows. */
+import { LIMIT_REASONS } from '../../core/delegation/call-limits';
+import type { CallOutcome } from '../../core/delegation/call-outcome';
+import { type RecordedOutcome, classifyCall, mayHaveEffect } from '../../core/delegation/classify-call';
+import { classifyStep } from '../../core/delegation/classify-step';
+import { assertNever } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import { readCallKey } from '../gate/writes';
+import { endCall } from './end-call';
+import type { PlannedCall } from './plan-call';
+import type { ToolRun } from './tool-run';
+import type { ToolRecord } from './tool-types';
+
+/** Does nothing for a call that has yet to run as a step. Throws if a `min` of the option `calls` is now out of reach. */
+export function endToolCall(tools: ToolRun, { call, requested, use }: PlannedCall, ran: ToolRecord): void {
+  const recorded = classifyCall({ result: ran });
+  const ofRecord = findOutcome(recorded, ran.step ? undefined : readCallKey(tools.context, use));
+  if (ofRecord === undefined) return;
+  const step = requested && tools.attempt.step?.delegation?.recordAt(requested.place);
+  const ofStep = ran.step && step && classifyStep(step);
+  const warnings = ofStep && step.warnings;
+  const reason = ran.limit ? LIMIT_REASONS[ran.limit] : (ran.refusal ?? ran.error);
+  endCall(
+    tools,
+    call,
+    { outcome: ofStep ?? ofRecord, hasRun: true, ...omitUndefined({ warnings }) },
+    reason === undefined
+      ? undefined
+      : {
+          name: call.name,
+          requested,
+          reason,
+          mayHaveEffect: mayHaveEffect(recorded) && !step?.noEffect && call.rights.effect !== 'read',
+          isRefused: recorded.kind === 'denied' || recorded.kind === 'expired',
+        },
+  );
+}
+
+/** Returns undefined if the call has not ended. `key`: undefined for a tool with `compensate`, whose step has its effects. */
+function findOutcome(recorded: RecordedOutcome, key: string | undefined): CallOutcome | undefined {
+  switch (recorded.kind) {
+    case 'completed':
+    case 'reused':
+    case 'denied':
+    case 'expired':
+    case 'refused':
+      return recorded;
+    case 'returned':
+      return { kind: 'completed' };
+    case 'failed':
+    case 'unanswered':
+      return key === undefined ? { kind: 'failed', effect: 'none' } : { ...recorded, key };
+    case 'notRun':
+      return recorded.reason === 'limit' ? { kind: 'refused', effect: 'none' } : undefined;
+    case 'interrupted':
+      return undefined;
+    default:
+      return assertNever(recorded);
+  }
+}
