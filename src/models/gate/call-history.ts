@@ -13,7 +13,7 @@ import { withoutMarks } from '../../util/untrusted';
 import { parseShown } from '../loop/open-step';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
 import type { CallLog, SettledCall } from '../loop/call-log';
-import { type AgentRights, type CallRights, isGuardedWrite } from '../tools/call-rights';
+import { type RightsResolver, type CallRights, isGuardedWrite } from '../tools/call-rights';
 import type { RecordedOutput, ToolWorkspace } from '../tools/tool-types';
 import { type HandedEntry, type HandedHistory, selectForHandoff } from './handed-history';
 import type { EarlierCall, History } from './types';
@@ -26,7 +26,7 @@ export interface HistorySource {
   readonly handed: readonly HandedEntry[];
   /** The agent's option. */
   readonly parallelWrites?: boolean | undefined;
-  readonly rights: AgentRights;
+  readonly rights: RightsResolver;
   readonly isDelegate: (name: string) => boolean;
 }
 

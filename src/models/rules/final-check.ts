@@ -22,7 +22,7 @@ import type { Conversing } from '../loop/transcript';
 import { listCallsInText } from '../output/call-text';
 import type { PartSetup } from '../part-setup';
 import type { AgentTools } from '../tools/agent-tools';
-import { type AgentRights, isCheckedWrite } from '../tools/call-rights';
+import { type RightsResolver, isCheckedWrite } from '../tools/call-rights';
 import { listMarkedFiles } from '../workspace/conflict-markers';
 import { type Shortfall, describeUnfinished, makeIncompleteError } from './describe-unfinished';
 import { hasHandedWork, readHandedWork, storeHandedWork } from './handed-work';
@@ -44,7 +44,7 @@ export function openFinalCheck<Input, Output>(
 
 class FinalCheck implements AgentPart {
   constructor(
-    private readonly rights: AgentRights,
+    private readonly rights: RightsResolver,
     private readonly declared: DeclaredRights,
     private readonly delegates: Delegates,
   ) {}

@@ -8,7 +8,7 @@ import type { OpenedLoop } from '../loop/loop-factory';
 import { listServerTools } from '../mcp/active-servers';
 import type { PartSetup } from '../part-setup';
 import { checkActiveTools, keepActiveTools } from './active-tools';
-import { AgentRights } from './call-rights';
+import { AgentRights } from './agent-rights';
 import { toAiTool } from './model-tools';
 import { ADDED_TOOL } from './tool-output';
 

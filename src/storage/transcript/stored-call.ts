@@ -57,6 +57,7 @@ export function encodeCall(call: EndedCall): StoredCall {
   const named = { ...omitUndefined({ name }), input };
   if (isRead) return { ...named, outcome, answer, ...flags, isRead };
   const { isUnanswered, isRepeat, isReused, isExpired, lasting, isIdle, ...rest } = flags;
+  // `last` also takes the flags of a new outcome.
   const { hasOpenWork, isPartlyDone, isUncertain, isDenied, isSkipped, ...last } = rest;
   return {
     ...named,

@@ -1,14 +1,17 @@
 /** Pins each rule's answer for every form in which a release stores an ended call. A wrong answer could repeat a payment. */
 import { CallHistory } from '../../../src/models/gate/call-history';
 import { decideCall } from '../../../src/models/gate/gate';
+import { mayAsk } from '../../../src/models/gate/pass-gate';
 import type { EarlierCall, GateFacts } from '../../../src/models/gate/types';
 import { findKeptKey } from '../../../src/models/gate/write-rules';
 import { CallLog } from '../../../src/models/loop/call-log';
 import { openFinalCheck } from '../../../src/models/rules/final-check';
 import { findWarnings } from '../../../src/models/rules/find-warnings';
 import { findOpenWrites } from '../../../src/models/rules/open-writes';
-import { AgentRights } from '../../../src/models/tools/call-rights';
+import { AgentRights } from '../../../src/models/tools/agent-rights';
 import { type StoredCall, decodeCall, encodeCall } from '../../../src/storage/transcript/stored-call';
+import type { TranscriptChange } from '../../../src/storage/transcript/entries';
+import { upgradeTranscript } from '../../../src/storage/transcript/upgrade-transcript';
 
 const CALL = { name: 'pay', input: 'same', answer: 1 } as const;
 const GATED = { ...CALL, isGated: true } as const;
@@ -173,6 +176,35 @@ test.each(Object.entries(FORMS).filter(([title]) => !title.includes('0.7.0')))(
   'the outcome of %s is stored with the same bytes',
   (_title, stored) => {
     expect(JSON.stringify(encodeCall(decodeCall(stored)))).toBe(JSON.stringify(stored));
+  },
+);
+
+test.each<[string, string, Partial<GateFacts>, boolean]>([
+  ['a write', 'a completed tool', {}, true],
+  ['a repeatable write', 'a completed tool', { rights: { repeatable: true } }, false],
+  ['a write', 'a tool that threw', {}, false],
+  ['an MCP write', 'an unanswered MCP call', { rights: { hasNoKey: true } }, true],
+  ['a delegate', 'a delegate that failed after a write', { kind: 'delegate' }, true],
+  ['a delegate', 'an idle delegate', { kind: 'delegate' }, false],
+  ["a fork's write", 'an invalid input', { wasUsedBeforeFork: true }, true],
+  ["a replacement's write", 'an invalid input', { replaced: { hasResult: false } }, true],
+])('the gate knows whether %s may ask after %s', (_title, form, facts, expected) => {
+  const { tools } = openAgent([FORMS[form] as StoredCall]);
+  const call = { kind: 'tool', name: 'pay', rights: {}, ...facts } as const;
+  expect(mayAsk({ ...tools, trust: { hasReadUntrusted: false } } as never, call)).toBe(expected);
+});
+
+test.each<[string, object, object, true | undefined]>([
+  ['tools without counts', { tools: [] }, {}, true],
+  ['delegates without counts', { delegates: [] }, {}, true],
+  ['counted tools', { tools: [] }, { calls: [] }, undefined],
+  ['no calls', {}, {}, undefined],
+])(
+  'the upgrade finds out whether a transcript with %s has uncounted calls',
+  (_title, step, state, expected) => {
+    const last = { state } as TranscriptChange;
+    const changes = [{ steps: [step], state: {} } as unknown as TranscriptChange, last];
+    expect(upgradeTranscript(changes, last).state.hasUncountedCalls).toBe(expected);
   },
 );
 

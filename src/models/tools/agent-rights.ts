@@ -1,0 +1,66 @@
+/** Derives the rights of calls from the tools and delegates of a model agent. */
+import type { Delegates } from '../delegation/delegates';
+import { isReadOnly } from '../delegation/is-read-only';
+import { countsAsWrite } from '../gate/writes';
+import type { Conversation } from '../loop/conversation-options';
+import { type CallRights, type RightsResolver, isGuardedWrite } from './call-rights';
+import { isReadingTool } from './provider-tools';
+import type { ToolRights } from './tool-types';
+
+export interface RightsSource extends Pick<Conversation<unknown>, 'rights' | 'settings'> {
+  readonly delegates: Delegates;
+  /** The names of all tools and delegates, including those that only a hook adds. */
+  readonly names: ReadonlySet<string>;
+  readonly isDroppedWithAgent: (tool: string) => boolean;
+}
+
+export class AgentRights implements RightsResolver {
+  private readonly byTool = new Map<string, CallRights>();
+
+  constructor(private readonly source: RightsSource) {}
+
+  resolveCall(name: string, granted: ToolRights, hasBegun: boolean): CallRights {
+    // A call stores no rights when it begins, and a deployment may have replaced its tool by a stand-in since.
+    return hasBegun ? { ...this.resolveTool(name), granted } : this.classify(name, granted);
+  }
+
+  resolveTool(name: string): CallRights {
+    const rights = this.byTool.get(name) ?? this.classify(name, this.source.rights(name));
+    this.byTool.set(name, rights);
+    return rights;
+  }
+
+  /** True if any tool or delegate of the agent may write. */
+  get hasWrites(): boolean {
+    return [...this.source.names].some((name) => isGuardedWrite(this.resolveTool(name)));
+  }
+
+  private classify(name: string, granted: ToolRights): CallRights {
+    const { delegates, names, settings, isDroppedWithAgent } = this.source;
+    const delegate = delegates.get(name);
+    const isUnmarked = granted.effect !== 'read' && !isReadingTool(settings.tools?.[name]);
+    const ofTool = isDroppedWithAgent(name) ? 'ownData' : 'outside';
+    return {
+      granted,
+      writes: delegate
+        ? classifyDelegate(delegate)
+        : isUnmarked && countsAsWrite(granted)
+          ? ofTool
+          : 'nothing',
+      isDeclared: names.has(name),
+      isTolerated: (delegate ?? granted).onFailure === 'return',
+      isLogged: isUnmarked || (delegate !== undefined && !delegate.background),
+    };
+  }
+}
+
+function classifyDelegate({
+  agent,
+  isHandoff,
+  background,
+}: NonNullable<ReturnType<Delegates['get']>>): CallRights['writes'] {
+  if (isHandoff) return 'nothing';
+  if (background) return 'outside';
+  if (isReadOnly(agent)) return 'nothing';
+  return isReadOnly(agent, { ignoresOwnData: true }) ? 'delegateData' : 'outside';
+}
