@@ -6,12 +6,17 @@ import type * as anthropic from '@ai-sdk/anthropic';
 import type * as openai from '@ai-sdk/openai';
 import type * as compatible from '@ai-sdk/openai-compatible';
 import type * as ai from 'ai';
+import type * as internals from 'ai/internal';
 
 /** The global variable in which the AI SDK registers telemetry integrations. */
 export const GLOBAL_INTEGRATIONS = 'AI_SDK_TELEMETRY_INTEGRATIONS';
 
 export function aiSdk(): typeof ai {
   return require('ai') as typeof ai;
+}
+
+export function aiSdkInternals(): typeof internals {
+  return require('ai/internal') as typeof internals;
 }
 
 export function anthropicSdk(): typeof anthropic {

@@ -172,6 +172,10 @@ export interface ModelAgentDefinition<
  * - Code mode in `experimental_toolCallers`. Let the model call the tools. A provider's tool may be a caller.
  * - `approval` or `compensate` on a tool. Move it to `rights`.
  * - `replay: 'never'` on a tool, because an interrupted call runs again. Use its idempotency key, or `once`.
+ * - A tool that lets other tools run in the background, such as Anthropic's `wait`. Use a delegate with `background`.
+ * - `toolCallConcurrency` next to a tool without `execute`, which runs in the browser.
+ * - `timeout` if it would apply to a delegate or a tool of the workspace. Use `timeout.tools` for the other tools.
+ * - `timeout.stepMs`, `timeout.totalMs` and `experimental_sandbox` next to a tool with `compensate`.
  * - An approval for a tool that the provider runs. Use the provider's own option.
  * - One function as `toolApproval` next to such a tool. Use an object with one entry per tool, and leave that tool out.
  * - `toolApproval` that denies a delegate, or asks about one without `approval`. Set `approval` on the delegate.

@@ -117,7 +117,7 @@ test('a write does not begin if the note cannot be removed', async () => {
 });
 
 const hosted = (id: `${string}.${string}`): ToolSet => ({
-  hosted: { type: 'provider', id, args: {}, inputSchema: z.object({}) },
+  hosted: { type: 'provider', id, args: {}, isProviderExecuted: true, inputSchema: z.object({}) },
 });
 class Subclass extends ToolLoopAgent {}
 

@@ -1,7 +1,7 @@
 // A model passes files by name. `attachments.test.ts` covers chats, and `cassette.test.ts` earlier recordings.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type FilePart, type ModelMessage, type ToolLoopAgent, tool } from 'ai';
+import { type FilePart, type ModelMessage, ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
 import { type Agent, type StoredFile, defineTask, defineTeam, file, modelAgent, storeFile } from '../../src';
 import { CadreError } from '../../src/core/errors/failures';
@@ -15,7 +15,6 @@ import { MemoryArtifacts } from '../../src/testing/memory-artifacts';
 import { png as screenshot } from '../models/pictures/png';
 import { tools } from '../models/pictures/screen';
 import { modelOfFile } from '../models/scripted';
-import { loadSdk } from '../support/sdk-versions';
 import { png } from './samples';
 
 const model = modelOfFile();
@@ -208,7 +207,7 @@ test('an agent without a file field gets no names', async () => {
   expect(lastMessages()[0]?.text).toBe('Look.');
 });
 
-describe.each([6, 7] as const)('with a hook of AI SDK %i', (version) => {
+describe('with a hook of a ToolLoopAgent', () => {
   async function passLease(change: (part: FilePart) => FilePart[]): Promise<[StoredFile, unknown]> {
     const content = readFileSync(join(__dirname, '../features/batch/client/fixtures/lease.docx'));
     const lease = await storeFile(artifacts, new File([content], 'lease.docx'));
@@ -222,8 +221,7 @@ describe.each([6, 7] as const)('with a hook of AI SDK %i', (version) => {
           }
         : message;
     const inputSchema = z.object({ lease: file({ accept: [lease.mediaType] }) });
-    const SdkAgent = loadSdk(version).ToolLoopAgent as typeof ToolLoopAgent;
-    const agent = new SdkAgent({
+    const agent = new ToolLoopAgent({
       model: await openModel(common.model),
       tools: { keep: tool({ inputSchema, execute: receive }) },
       prepareStep: ({ messages }) => ({ messages: messages.map(changeFiles) }),

@@ -3,6 +3,7 @@ import { createOpenAI } from '@ai-sdk/openai';
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
 import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { wrapLanguageModel } from 'ai';
+import { createOpenAI as createVersion6 } from 'openai-6';
 import type { Call } from '../../src/activities/calls/call';
 import { isUnpaid, outcomeOf } from '../../src/core/errors/outcome';
 import { openModelObject } from '../../src/models/providers/model-object';
@@ -131,7 +132,7 @@ test('a model object with private members is used as it is', async () => {
     readonly modelId = 'any';
     readonly supportedUrls = {};
     readonly config = { fetch };
-    readonly #inner = createOpenAICompatible(settings())('any');
+    readonly #inner = createVersion6(settings()).chat('any');
     doGenerate(options: Parameters<LanguageModelV3['doGenerate']>[0]) {
       return this.#inner.doGenerate(options);
     }

@@ -28,11 +28,11 @@ const own = (settings: unknown, more: object = {}): AnyAgent =>
     ...more,
   });
 
-function wrapped(version: 6 | 7, settings: PreparedSettings, more: object = {}): AnyAgent {
+function wrapped(settings: PreparedSettings, more: object = {}): AnyAgent {
   const tools = { look: { inputSchema, execute: () => 'seen' }, pay: { inputSchema, execute: pay } };
   return modelAgent({
     ...COMMON,
-    agent: new (loadSdk(version).ToolLoopAgent)({ model: GPT, tools, ...more }),
+    agent: new (loadSdk(7).ToolLoopAgent)({ model: GPT, tools, ...more }),
     rights: { look: { trusted: true }, pay: { trusted: true } },
     prepare: () => settings,
   });
@@ -121,13 +121,13 @@ test('`activeTools` also limits delegates, handoffs and the memory', async () =>
   expect(model.calls).toHaveLength(2);
 });
 
-describe.each([6, 7] as const)('a ToolLoopAgent of AI SDK %i', (version) => {
+describe('a ToolLoopAgent', () => {
   test('cannot bring a tool back in its hooks', async () => {
     const hooks = {
       prepareCall: (call: object) => ({ ...call, tools: { pay: { inputSchema, execute: pay } } }),
       prepareStep: () => ({ activeTools: ['pay'] }),
     };
-    await run(wrapped(version, { activeTools: ['look'] }, hooks), callsOnce('pay'));
+    await run(wrapped({ activeTools: ['look'] }, hooks), callsOnce('pay'));
     expect(pay).not.toHaveBeenCalled();
   });
 
@@ -143,13 +143,13 @@ describe.each([6, 7] as const)('a ToolLoopAgent of AI SDK %i', (version) => {
   };
 
   test('gets its parsed `options`', async () => {
-    await run(wrapped(version, { options: { user: 'ada' } }, withOptions));
+    await run(wrapped({ options: { user: 'ada' } }, withOptions));
     expect(model.calls[0]?.request.system).toContain('Help ada!');
     expect(model.calls[0]?.request.system).not.toContain('!!');
   });
 
   test('refuses invalid `options` without quoting them', async () => {
-    const failing = run(wrapped(version, { options: { user: 1, key: SECRET } }, withOptions));
+    const failing = run(wrapped({ options: { user: 1, key: SECRET } }, withOptions));
     await expect(failing).rejects.toMatchObject({ type: 'ConfigInvalid' });
     await expect(failing).rejects.toThrow(/callOptionsSchema.*options\.user/);
     await expect(failing).rejects.not.toThrow(SECRET);

@@ -1,9 +1,9 @@
 import { createOpenAI } from '@ai-sdk/openai';
-import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { modelAgent } from '../../src/models/model-agent';
+import type { ModelObject } from '../../src/models/providers/model-object';
 import { retiredModels } from '../../src/models/retired-models';
 
-const agent = (name: string, model: string | LanguageModelV3) =>
+const agent = (name: string, model: string | ModelObject) =>
   modelAgent({ name, model, description: 'Greets', instructions: 'Greet.' });
 const MINI = 'openai/gpt-5-mini';
 

@@ -218,7 +218,7 @@ describe.each(['openai', 'anthropic'] as const)('over the format of %s', (format
     ['ends the body too early', { kind: 'answer', text: 'whole', cut: { after: 20, how: 'end' } }],
     ['answers with text that is not JSON', { kind: 'raw', body: '{"choices": [' }],
   ] as const)('%s', async (_title, reply) => {
-    await expect(asked(reply, format)).rejects.toBeInstanceOf(APICallError);
+    await expect(asked(reply, format)).rejects.toMatchObject({ name: 'AI_APICallError' });
   });
 
   test('can interrupt a stream at a given point', async () => {

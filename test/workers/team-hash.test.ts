@@ -359,7 +359,7 @@ test.each<[string, (value: string) => AnyAgent]>([
     'a folder in arguments',
     (folder) => commandAgent({ ...program, args: [`/${folder}`, `--config=/${folder}/a.json`] }),
   ],
-  ['the context of tools', (user) => wrap({ experimental_context: { user } })],
+  ['the context of tools', (user) => wrap({ runtimeContext: { user } })],
   ['a random default', () => ask({ input: z.object({ id: z.string().default(randomUUID) }) })],
   ['the time as a default', (day) => ask({ input: z.object({ at: z.string().default(`2026-01-${day}`) }) })],
 ])('it does not depend on %s', (_what, makeAgent) => {

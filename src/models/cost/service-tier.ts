@@ -32,11 +32,12 @@ export function requestedTier(name: string, options: SharedV3ProviderOptions = {
 export function reportedTier(metadata: SharedV3ProviderMetadata = {}): ServiceTier | undefined {
   const tiers = Object.values(metadata).map((fields) => {
     const tier = valueAt(fields, ['serviceTier']);
-    // In order: Bedrock, OpenAI and Gemini, Anthropic, Vertex. Anthropic's `service_tier` is prepaid capacity.
+    // Anthropic's `serviceTier` is prepaid capacity, so only its speed counts.
+    if (valueAt(fields, ['usage', 'output_tokens']) !== undefined) return tierOf(valueAt(fields, ['usage', 'speed']));
+    // In order: Bedrock, OpenAI and Gemini, Vertex.
     return tierOf(
       valueAt(tier, ['type']) ??
         tier ??
-        valueAt(fields, ['usage', 'speed']) ??
         valueAt(fields, ['usageMetadata', 'trafficType']),
     );
   });

@@ -6,7 +6,7 @@ import type { ToolLoopAgentSettings, ToolSet } from 'ai';
 import { CadreError } from '../../core/errors/failures';
 import { isRecord, valueAt } from '../../core/values/json';
 import { warnOnce } from '../../util/warn-of-options';
-import { isRunByProvider } from '../tools/browser-tool';
+import { isBrowserTool, isRunByProvider } from '../tools/browser-tool';
 import type { AiTool, ToolRights } from '../tools/tool-types';
 
 type Settings = Pick<ToolLoopAgentSettings<never, ToolSet>, 'tools' | 'timeout'>;
@@ -68,7 +68,6 @@ export const AGENT_SETTINGS = {
   temperature: 'honoured',
   timeout: 'honoured',
   toolApproval: 'honoured',
-  toolCallConcurrency: 'honoured',
   toolChoice: 'honoured',
   toolOrder: 'honoured',
   tools: 'honoured',
@@ -79,6 +78,11 @@ export const AGENT_SETTINGS = {
   include: { warned: 'Cadre does not keep the bodies of requests and responses' },
   maxRetries: { warned: 'set `policy.retry` of the model agent', if: (count) => count !== 0 },
   onAbort: ONLY_IN_STREAM,
+  toolCallConcurrency: {
+    refused:
+      'a tool without `execute` waits for the later calls of its answer, which the limit would hold back. Remove the setting. Write tools run one after another without it',
+    if: (_limit, { tools = {} }) => Object.values(tools).some(isBrowserTool),
+  },
   experimental_toolCallers: {
     refused:
       'in code mode, one tool calls others without their approvals and records. Let the model call the tools directly',
@@ -148,6 +152,7 @@ export function checkSdkSettings(
       warnOnce(`\`${field}\` of the agent "${agent}" may have no effect: Cadre does not know this setting`);
   for (const [name, tool] of Object.entries(settings.tools ?? {})) {
     checkFields(agent, `tools.${name}.`, tool, TOOL_FIELDS);
+    refuseBackgroundTool(agent, `tools.${name}`, tool);
     for (const field of ['approval', 'compensate']) {
       const guard: unknown = Reflect.get(tool, field);
       if ((guard === true || typeof guard === 'function') && Reflect.get(rights(name), field) === undefined)
@@ -161,7 +166,18 @@ export function checkSdkSettings(
 export function checkPlainTool(agent: string, path: string, tool: AiTool): void {
   if (Symbol.for('vercel.ai.toolSearch') in tool)
     throw refuseField(agent, path, '`toolSearch()` needs a ToolLoopAgent. Pass one as `agent`');
+  refuseBackgroundTool(agent, path, tool);
   checkFields(agent, `${path}.`, tool, PLAIN_TOOL_FIELDS);
+}
+
+/** With a tool such as Anthropic's `wait`, the AI SDK runs other tools in the background. */
+function refuseBackgroundTool(agent: string, path: string, tool: AiTool): void {
+  if (!(Symbol.for('vercel.ai.tool.asyncToolExecution') in tool)) return;
+  throw refuseField(
+    agent,
+    path,
+    'it lets calls outlive their step, so a retry would lose their results. Remove it, and use a delegate with `background`',
+  );
 }
 
 function checkProviderRules(agent: string, name: string, settings: object, { approval }: ToolRights): void {

@@ -151,7 +151,7 @@ function finishReasonOf({
   readonly unified: string;
   readonly raw: string | undefined;
 }): LanguageModelV3GenerateResult['finishReason'] {
-  if (unified === 'interrupted') return { unified: 'error', raw: raw ?? unified };
+  if (unified === 'interrupted') return { unified: 'error', raw: unified };
   return { unified: unified as LanguageModelV3GenerateResult['finishReason']['unified'], raw };
 }
 

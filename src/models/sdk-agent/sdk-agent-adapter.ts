@@ -30,6 +30,7 @@ import { ImportedCalls } from '../thread/imported-calls';
 import { SdkApprovals } from '../tools/sdk-approvals';
 import { checkToolSteps } from '../tools/tool-step';
 import type { AiTool } from '../tools/tool-types';
+import { filterDeprecations } from './filter-deprecations';
 import { hideLatestNotes } from './hide-latest-notes';
 import { HookModels } from './hook-models';
 import { type PreparedCall, prepareCall } from './prepare-call';
@@ -38,6 +39,7 @@ import { RunListeners, sumUsage } from './run-listeners';
 import { SdkTelemetry } from './sdk-telemetry';
 import { StepHistory } from './step-history';
 import { type StopConditions, limitByStepCount, readStopConditions } from './stop-conditions';
+import { checkTimeLimits, toRunTimeout, withTimeLimit } from './time-limits';
 import { ToolSearch } from './tool-search';
 
 interface AdapterSetup {
@@ -49,8 +51,9 @@ interface AdapterSetup {
 
 export function makeSdkAgentAdapter(setup: AdapterSetup): AgentAdapter {
   const quote = new PreparedQuote(setup.conversation);
+  const startedAt = performance.now();
   return {
-    openRun: (run) => new SdkAgentRun(setup, quote, run),
+    openRun: (run) => new SdkAgentRun(setup, quote, run, startedAt),
     isRestart: (error) => error === QUOTE_CHANGED,
   };
 }
@@ -73,6 +76,8 @@ class SdkAgentRun implements RunAdapter {
     private readonly setup: AdapterSetup,
     private readonly quote: PreparedQuote,
     private readonly run: AdaptedRun,
+    /** The time at which this attempt has opened the conversation. */
+    private readonly startedAt: number,
   ) {
     const { conversation, events, models } = setup;
     this.conversation = conversation;
@@ -111,27 +116,32 @@ class SdkAgentRun implements RunAdapter {
     const prepared = await prepareCall(conversation, options, this.hookModels, isAnswered);
     const { settings, head } = prepared;
     checkToolSteps(toolSteps?.keys() ?? [], conversation.settings, settings);
+    checkTimeLimits(conversation, settings);
     const isChanged = prepared.isChanged || this.hasChangedQuote;
     this.call = { settings, head, isChanged, ...readStopConditions(settings) };
     if (conversation.followsStepCount)
       transcript.setMaxSteps(limitByStepCount(this.call.stepCount, turn !== undefined), isRecorded);
     this.search = ToolSearch.of(settings.tools ?? {}, this.run.agent);
     const approvals = SdkApprovals.of(settings);
+    const listeners: Pick<LoopSettings, 'onWarning'> = this.listeners.wrapAll(settings);
     return {
       settings,
       changedHead: isChanged ? head : undefined,
       approvals,
       overrides: {
         ...approvals?.settings,
-        ...this.listeners.wrapAll(settings),
+        ...listeners,
+        onWarning: filterDeprecations(listeners.onWarning ?? settings.onWarning),
+        timeout: toRunTimeout(settings.timeout, performance.now() - this.startedAt),
         ...this.telemetry.wrap(settings),
       },
     };
   }
 
   wrapTool(name: string, tool: AiTool, record: (tool: AiTool) => AiTool): AiTool {
-    if (this.search === undefined) return record(tool);
-    return Object.assign({}, record(this.search.takeOver(name, tool)), { deferLoading: false });
+    const { search, call } = this;
+    const recorded = record(withTimeLimit(name, search?.takeOver(name, tool) ?? tool, call.settings.timeout));
+    return search === undefined ? recorded : Object.assign({}, recorded, { deferLoading: false });
   }
 
   async prepareStep(step: StepOptions, { offered = {}, paragraphs }: Offer): Promise<Prepared> {

@@ -194,7 +194,9 @@ class Answer {
   whole(): LanguageModelV3GenerateResult {
     if (this.finish === undefined) throw brokenOffError('the stream ended before the answer was complete');
     const { usage, providerMetadata } = this.finish;
-    const finishReason = this.lacksReason ? NO_REASON : this.finish.finishReason;
+    // Providers of AI SDK 7 finish a stream that has broken off, with this reason.
+    const isInterrupted = this.finish.finishReason.raw === 'interrupted';
+    const finishReason = this.lacksReason || isInterrupted ? NO_REASON : this.finish.finishReason;
     // The AI SDK reports this finish reason if the last event of the Responses API is missing.
     const hasNoReason = finishReason.unified === 'other' && !finishReason.raw;
     if (hasNoReason && !this.isCompleteWithoutReason() && this.refusal === '') {

@@ -3,6 +3,7 @@ import { createAnthropic } from '@ai-sdk/anthropic';
 import type { JSONObject, LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import { CallCharges } from '../../../src/activities/calls/call-charges';
 import { priceOf } from '../../../src/models/cost/prices';
+import { languageModel } from '../../../src/models/providers/model-object';
 import { observedCall } from '../observed-call';
 
 type Options = Partial<LanguageModelV3CallOptions>;
@@ -25,7 +26,7 @@ function callClaude(options: Options, usage: object = tokens(1000, 500), model =
   const fetch = async () =>
     Response.json({ id: 'm', type: 'message', content, stop_reason: 'end_turn', usage });
   const provider = createAnthropic({ baseURL: 'http://127.0.0.1/v1', apiKey: 'any', fetch });
-  return observedCall(provider(model), `anthropic/${model}`, { prompt, maxOutputTokens: 1000, ...options });
+  return observedCall(languageModel<never>(provider(model)), `anthropic/${model}`, { prompt, maxOutputTokens: 1000, ...options });
 }
 
 const withAdvisor = (args: JSONObject): Options => ({

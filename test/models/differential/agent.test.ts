@@ -34,27 +34,25 @@ const APPROVALS = Object.fromEntries(
   NUMBERS.flatMap((call) => NUMBERS.map((nth) => [`${call}${nth === 1 ? '' : `-${nth}`}.approval`, 'yes'])),
 );
 
-async function runOnSdk(version: 6 | 7, scenario: Scenario): Promise<Record<string, unknown>> {
-  const { agent, trace } = makeAgent(version, scenario);
-  const prompt = makePrompt(version, scenario);
+async function runOnSdk(scenario: Scenario): Promise<Record<string, unknown>> {
+  const { agent, trace } = makeAgent(scenario);
+  const prompt = makePrompt(scenario);
   const result = await agent.generate({ [typeof prompt === 'string' ? 'prompt' : 'messages']: prompt });
   return { result: result.finishReason === 'stop' ? result.output : NO_ANSWER, ...toComparable(trace) };
 }
 
 function makeTeam(
   agent: ReturnType<typeof makeAgent>['agent'],
-  version: 6 | 7,
   scenario: Scenario,
   interruption: (typeof INTERRUPTIONS)[number],
 ) {
   // Cadre refuses a changed context for a tool with `compensate`.
   const canBeStep = (name: string): boolean =>
-    name !== 'search' && !(scenario.features.includes('context') && (version === 6 || name === 'pay'));
+    name !== 'search' && !(scenario.features.includes('context') && name === 'pay');
   // Cadre skips the writes after the call of an unknown tool.
   const calls = scenario.answers.flat();
   const hasUnknownTool =
-    (calls.includes('misspelt') && !scenario.features.includes('repair')) ||
-    (calls.includes('search') && version === 6);
+    calls.includes('misspelt') && !scenario.features.includes('repair');
   const rights = Object.keys(agent.tools)
     .filter((name) => name !== 'web')
     .map((name) => [
@@ -71,7 +69,7 @@ function makeTeam(
     agent,
     rights: Object.fromEntries(rights),
     parallelWrites: true,
-    prompt: () => makePrompt(version, scenario),
+    prompt: () => makePrompt(scenario),
     policy: { retry: { maximumAttempts: 20 } },
   });
   const task = defineTask({
@@ -84,12 +82,11 @@ function makeTeam(
 }
 
 async function runOnCadre(
-  version: 6 | 7,
   scenario: Scenario,
   interruption: (typeof INTERRUPTIONS)[number],
 ): Promise<Record<string, unknown>> {
   const failed = new Set<string>();
-  const { agent, trace } = makeAgent(version, scenario, (kind, call) => {
+  const { agent, trace } = makeAgent(scenario, (kind, call) => {
     if (failed.has(call)) return;
     failed.add(call);
     if (kind === 'tool' && interruption === 'a failed attempt in each tool')
@@ -99,7 +96,7 @@ async function runOnCadre(
   });
   const { artifacts } = storesOf({});
   const writes = jest.spyOn(artifacts, 'record');
-  const config = makeTeam(agent, version, scenario, interruption);
+  const config = makeTeam(agent, scenario, interruption);
   const result: unknown = await callTask('help', null, {
     config,
     artifacts,
@@ -132,49 +129,47 @@ const FILES: Scenario = {
   ],
 };
 
-describe.each([6, 7] as const)('AI SDK %i', (version) => {
-  test.each(INTERRUPTIONS)(
-    'requests, tool runs, events and the result are the same when interrupted by %s',
-    async (interruption) => {
-      const isSame = fc.property(scenarios, async (scenario) => {
-        const [expected, got] = [
-          await runOnSdk(version, scenario),
-          await runOnCadre(version, scenario, interruption),
-        ];
-        expect(listDifferences(expected, got)).toEqual([]);
-      });
-      await fc.assert(isSame, { ...cases(12, 150), examples: [[EVERYTHING], [FILES]], endOnFailure: true });
-    },
-  );
-
-  test('a crash at any write changes no request, and loses no tool run and no event', async () => {
-    const scenario: Scenario = SOAK
-      ? { ...EVERYTHING, answers: [['invalid']] }
-      : { features: ['context', 'messages', 'asksModel', 'repair'], answers: [['invalid']] };
-    const { result, requests, ...events } = await runOnSdk(version, scenario);
-    const { agent, trace } = makeAgent(version, scenario);
-    // A crash may repeat the tool or the listener that was running.
-    const listDistinct = (all: object): unknown =>
-      Object.fromEntries(
-        Object.entries(all).map(([kind, list]: [string, unknown[]]) => [
-          kind,
-          [...new Set(list.map((event) => JSON.stringify(event)))]
-            .toSorted()
-            .map((text): unknown => JSON.parse(text)),
-        ]),
-      );
-    const { passed } = await crashTest('help', null, {
-      config: makeTeam(agent, version, scenario, 'nothing'),
-      // All schedules share the model's answers, so a changed request would be an additional one.
-      reset: () => Object.keys(events).forEach((kind) => (trace[kind] = [])),
-      check: (end) => {
-        if (/fail@|cancel@/.test(end.schedule)) return;
-        const { requests: sent, ...seen } = toComparable(trace);
-        expect(
-          listDifferences([result, requests, listDistinct(events)], [end.result, sent, listDistinct(seen)]),
-        ).toEqual([]);
-      },
+test.each(INTERRUPTIONS)(
+  'requests, tool runs, events and the result are the same when interrupted by %s',
+  async (interruption) => {
+    const isSame = fc.property(scenarios, async (scenario) => {
+      const [expected, got] = [
+        await runOnSdk(scenario),
+        await runOnCadre(scenario, interruption),
+      ];
+      expect(listDifferences(expected, got)).toEqual([]);
     });
-    expect(passed).toBeGreaterThan(20);
-  }, 300_000);
-});
+    await fc.assert(isSame, { ...cases(12, 150), examples: [[EVERYTHING], [FILES]], endOnFailure: true });
+  },
+);
+
+test('a crash at any write changes no request, and loses no tool run and no event', async () => {
+  const scenario: Scenario = SOAK
+    ? { ...EVERYTHING, answers: [['invalid']] }
+    : { features: ['context', 'messages', 'asksModel', 'repair'], answers: [['invalid']] };
+  const { result, requests, ...events } = await runOnSdk(scenario);
+  const { agent, trace } = makeAgent(scenario);
+  // A crash may repeat the tool or the listener that was running.
+  const listDistinct = (all: object): unknown =>
+    Object.fromEntries(
+      Object.entries(all).map(([kind, list]: [string, unknown[]]) => [
+        kind,
+        [...new Set(list.map((event) => JSON.stringify(event)))]
+          .toSorted()
+          .map((text): unknown => JSON.parse(text)),
+      ]),
+    );
+  const { passed } = await crashTest('help', null, {
+    config: makeTeam(agent, scenario, 'nothing'),
+    // All schedules share the model's answers, so a changed request would be an additional one.
+    reset: () => Object.keys(events).forEach((kind) => (trace[kind] = [])),
+    check: (end) => {
+      if (/fail@|cancel@/.test(end.schedule)) return;
+      const { requests: sent, ...seen } = toComparable(trace);
+      expect(
+        listDifferences([result, requests, listDistinct(events)], [end.result, sent, listDistinct(seen)]),
+      ).toEqual([]);
+    },
+  });
+  expect(passed).toBeGreaterThan(20);
+}, 300_000);

@@ -45,7 +45,7 @@ export function withoutIntended(value: unknown): unknown {
   return Object.fromEntries(fields);
 }
 
-/** Hooks get the files of a prompt in the form that both versions accept. */
+/** Hooks get the files of a prompt without the wrapper of their data. */
 function unwrapFile(key: string, value: unknown): unknown {
   return key === 'data' && isRecord(value) ? (value['data'] ?? value['url'] ?? value) : value;
 }

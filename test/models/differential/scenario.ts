@@ -1,5 +1,5 @@
 /** Generates agents from the AI SDK's settings. Each one writes all that its model, tools and hooks see into a trace. */
-// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+// oxlint-disable typescript/no-explicit-any -- the generated settings have no common type.
 import * as fc from 'fast-check';
 import { z } from 'zod';
 import { loadSdk } from '../../support/sdk-versions';
@@ -29,7 +29,6 @@ const PNG =
 
 interface Kit {
   readonly ai: any;
-  readonly is7: boolean;
   readonly note: (kind: string, value: unknown) => void;
   readonly model: (id: string) => object;
 }
@@ -56,7 +55,7 @@ const FEATURES = {
   files: () => ({}),
   routing: () => ({ headers: { 'x-desk': 'one' }, providerOptions: { shop: { tier: 'low' } } }),
   activeTools: () => ({ activeTools: ['look', 'pay', 'book', 'search', 'refund', 'web'] }),
-  order: ({ is7 }) => (is7 ? { toolOrder: ['pay', 'look'], toolCallConcurrency: 1, reasoning: 'low' } : {}),
+  order: () => ({ toolOrder: ['pay', 'look'], toolCallConcurrency: 1, reasoning: 'low' }),
   output: ({ ai }) => ({ output: ai.Output.object({ schema: z.object({ isDone: z.boolean() }) }) }),
   stopWhen: ({ ai, note }) => ({
     stopWhen: [
@@ -67,8 +66,7 @@ const FEATURES = {
     ],
   }),
   listeners: (kit) =>
-    kit.is7
-      ? listen(
+    listen(
           kit,
           'onStart',
           'onStepStart',
@@ -79,8 +77,7 @@ const FEATURES = {
           'onStepEnd',
           'onEnd',
           'onWarning',
-        )
-      : listen(kit, 'onStepFinish', 'onFinish'),
+        ),
   telemetry: ({ note }) => ({
     experimental_telemetry: {
       isEnabled: true,
@@ -100,8 +97,7 @@ const FEATURES = {
       };
     },
   }),
-  refine: ({ is7 }) =>
-    is7 ? { experimental_refineToolInput: { look: ({ limit }: any) => ({ limit: limit + 1 }) } } : {},
+  refine: () => ({ experimental_refineToolInput: { look: ({ limit }: any) => ({ limit: limit + 1 }) } }),
   prepareCall: () => ({
     prepareCall: (call: any) => ({
       ...call,
@@ -109,11 +105,11 @@ const FEATURES = {
       temperature: 1,
     }),
   }),
-  context: ({ is7 }) => ({
-    prepareStep: ({ stepNumber, runtimeContext, experimental_context: context }: any) => {
+  context: () => ({
+    prepareStep: ({ stepNumber, runtimeContext }: any) => {
       if (stepNumber % 2 === 1) return {};
-      const next = { key: `secret-key ${(runtimeContext ?? context)?.key} ${stepNumber}` };
-      return is7 ? { runtimeContext: next, toolsContext: { pay: next } } : { experimental_context: next };
+      const next = { key: `secret-key ${runtimeContext?.key} ${stepNumber}` };
+      return { runtimeContext: next, toolsContext: { pay: next } };
     },
   }),
   instructions: () => ({
@@ -155,13 +151,11 @@ export interface Scenario {
 export const ALL_FEATURES = Object.keys(FEATURES) as (keyof typeof FEATURES)[];
 const PROMPT = 'Pay with card 4111.';
 
-/** Returns the prompt of a scenario, with its files in the forms of `version`. */
-export function makePrompt(version: 6 | 7, { features }: Scenario): any {
+/** Returns the prompt of a scenario, with a file in each form. */
+export function makePrompt({ features }: Scenario): any {
   if (!features.includes('files') || features.includes('override')) return PROMPT;
   const forms =
-    version === 6
-      ? [PNG]
-      : [
+    [PNG,
           { type: 'data', data: PNG },
           { type: 'url', url: new URL(`data:image/png;base64,${PNG}`) },
           { type: 'reference', reference: { openai: 'file-1' } },
@@ -180,16 +174,15 @@ export const scenarios: fc.Arbitrary<Scenario> = fc.record({
 
 /** `before` runs before each call of the model or a tool, and may throw. */
 export function makeAgent(
-  version: 6 | 7,
   { features, answers }: Scenario,
   before = (_kind: string, _call: string): void => undefined,
 ) {
-  const ai = loadSdk(version);
+  const ai = loadSdk(7);
   const trace: Record<string, unknown[]> = {};
   const note = (kind: string, value: unknown): void => void (trace[kind] ??= []).push(withoutIntended(value));
   let [step, requests] = [0, 0];
   const model = (modelId: string): object => ({
-    specificationVersion: version === 7 ? 'v4' : 'v3',
+    specificationVersion: 'v4',
     // For an unknown provider, Cadre would ask for a structured output through a tool.
     // For Chat Completions, Cadre would move a tool's picture out of its result.
     provider: 'openai.own',
@@ -238,9 +231,9 @@ export function makeAgent(
   const tool = (run: (input: any) => unknown, more: object = {}): object => ({
     inputSchema: z.object({}),
     onInputAvailable: ({ toolCallId }: any) => note('onInputAvailable', toolCallId),
-    execute: (input: unknown, { toolCallId, context, experimental_context }: any) => {
+    execute: (input: unknown, { toolCallId, context }: any) => {
       before('tool', toolCallId);
-      note('tools', { toolCallId, input, context, experimental_context });
+      note('tools', { toolCallId, input, context });
       return run(input);
     },
     ...more,
@@ -277,9 +270,7 @@ export function makeAgent(
       toModelOutput: ({ output: data }: any) => ({
         type: 'content',
         value: [
-          version === 7
-            ? { type: 'file', mediaType: 'image/png', data: { type: 'data', data } }
-            : { type: 'image-data', mediaType: 'image/png', data },
+          { type: 'file', mediaType: 'image/png', data: { type: 'data', data } },
         ],
       }),
     }),
@@ -288,16 +279,16 @@ export function makeAgent(
       id: 'openai.web_search',
       args: {},
       inputSchema: z.object({ query: z.string() }),
-      ...(version === 7 && { isProviderExecuted: true }),
+      isProviderExecuted: true,
     },
     fails: tool(() => Promise.reject(new Error('Sold out'))),
     refund: tool(() => 'refunded', {
       description: 'Sends a refund',
-      ...(version === 7 && { deferLoading: true }),
+      deferLoading: true,
     }),
-    ...(version === 7 && { search: ai.toolSearch() }),
+    search: ai.toolSearch(),
   };
-  const parts: any[] = features.map((name) => FEATURES[name]({ ai, is7: version === 7, note, model }));
+  const parts: any[] = features.map((name) => FEATURES[name]({ ai, note, model }));
   const hooks = parts.flatMap(({ prepareStep }) => prepareStep ?? []);
   const prepareStep = async (options: any): Promise<unknown> => {
     note('prepareStep', { ...options, model: options.model.modelId });

@@ -8,7 +8,7 @@ import type { MessageFunction } from '../../../src/models/prompts/prompt-functio
 type Fields<Union> = Union extends object ? keyof Union : never;
 type None<Names extends never> = Names;
 type Differing<Sdk, Table> = Exclude<Fields<Sdk>, keyof Table> | Exclude<keyof Table, Fields<Sdk>>;
-type Settings = V6.ToolLoopAgentSettings | V7.ToolLoopAgentSettings;
+type Settings = V7.ToolLoopAgentSettings;
 
 export type Unclassified = [
   None<Differing<Settings, typeof AGENT_SETTINGS>>,
@@ -18,12 +18,14 @@ export type Unclassified = [
   None<Differing<Settings & { added?: true }, typeof AGENT_SETTINGS>>,
 ];
 
-// `prompt` may return the messages and parts of version 7, but no unknown part.
+// `prompt` may return the messages and parts of both versions, but no unknown part.
 declare const messages: V7.ModelMessage[];
+declare const earlierMessages: V6.ModelMessage[];
 declare const parts: (V7.TextPart | V7.FilePart | V7.ImagePart)[];
 export const prompts: MessageFunction<string>[] = [
   () => Promise.resolve(messages),
   () => parts,
+  () => earlierMessages,
   // @ts-expect-error -- the part has no text.
   () => [{ role: 'user', content: [{ type: 'text' }] }],
 ];

@@ -1,6 +1,8 @@
 // Files, efforts, denials and headers of AI SDK 7 keep their meaning in Cadre.
 // oxlint-disable typescript/no-explicit-any -- `loadSdk` has no types.
 import { createOpenAI } from '@ai-sdk/openai';
+import { createAnthropic as createAnthropic6 } from 'anthropic-6';
+import { createOpenAI as createOpenAI6 } from 'openai-6';
 import { z } from 'zod';
 import { defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { callTask } from '../../../src/testing';
@@ -80,18 +82,65 @@ describe.each([CLAUDE, GPT])('%s', (model) => {
   });
 });
 
-test('a reference to an upload reaches OpenAI, and fails before a call that cannot send it', async () => {
+describe('a reference to an upload', () => {
   const data = { type: 'reference', reference: { openai: 'file-1', anthropic: 'file_2' } };
-  const prompt = () => [{ type: 'file', mediaType: 'application/pdf', data }];
-  // `ScriptedModel` has no uploads.
-  const fetch = jest.fn().mockResolvedValue(new Response('{}', { status: 400 }));
-  const model = createOpenAI({ apiKey: 'any', fetch })('gpt-6-luna');
-  await expect(readSent(makeLoop({ model }, { prompt }))).rejects.toThrow('400');
-  expect(fetch.mock.calls[0][1].body).toContain('"file_id":"file-1"');
-  await expect(readSent(makeLoop({ model: CLAUDE }, { prompt }))).rejects.toThrow(
-    /was not asked.*a reference/,
-  );
-  await expect(readSent(makePlain({ model: GPT, prompt }))).rejects.toThrow('need a ToolLoopAgent');
+  const file = { type: 'file', mediaType: 'application/pdf', data };
+  const prompt = () => [file];
+
+  test.each([
+    [6, createOpenAI6],
+    [7, createOpenAI],
+  ])('reaches OpenAI through a model of AI SDK %i', async (_version, create) => {
+    for (const make of [(model: object) => makePlain({ model, prompt }), (model: object) => makeLoop({ model }, { prompt })]) {
+      // `ScriptedModel` has no uploads.
+      const fetch = jest.fn().mockResolvedValue(new Response('{}', { status: 400 }));
+      await expect(readSent(make(create({ apiKey: 'any', fetch })('gpt-6-luna')))).rejects.toThrow('400');
+      expect(fetch.mock.calls[0][1].body).toContain('"file_id":"file-1"');
+    }
+  });
+
+  test('fails before a call that cannot send it', async () => {
+    const model = createAnthropic6({ apiKey: 'any', fetch: jest.fn() })('claude-haiku-5-5');
+    await expect(readSent(makePlain({ model, prompt }))).rejects.toThrow(/was not asked.*a reference/);
+  });
+
+  test.each([
+    [file],
+    [{ ...file, data: { type: 'url', url: new URL('https://example.com/lease') } }],
+  ])("in a tool's result keeps its media type in a plain agent (%#)", async (part) => {
+    const model: any = { ...makeModel(['shot']), provider: 'openai.responses', supportedUrls: { '*/*': [/^https:/] } };
+    const doGenerate = jest.spyOn(model, 'doGenerate');
+    const toModelOutput = () => ({ type: 'content', value: [part] });
+    await runTask(makePlain({ model, tools: { shot: { inputSchema, execute: () => 1, toModelOutput, ...read } } }));
+    const { prompt: sent } = doGenerate.mock.lastCall![0] as any;
+    expect(sent.at(-1).content[0].output.value).toMatchObject([part]);
+  });
+});
+
+test.each(['media', 'image-data', 'file-data'])(
+  "a `%s` part of AI SDK 6 in a tool's result is sent as a picture, without a warning",
+  async (type) => {
+    const log = jest.fn();
+    Reflect.set(globalThis, 'AI_SDK_LOG_WARNINGS', log);
+    const toModelOutput = () => ({ type: 'content', value: [{ type, mediaType: 'image/png', data: PNG }] });
+    const shot = { inputSchema, execute: () => 'taken', toModelOutput };
+    const prompt = () => [{ type: 'image', image: PNG }];
+    for (const agent of [
+      makePlain({ model: CLAUDE, prompt, tools: { shot: { ...shot, ...read } } }),
+      makeLoop({ model: CLAUDE, tools: { shot } }, { prompt, rights: { shot: read } }),
+    ])
+      expect((await readSent(agent, 'shot')).match(/"type":"image"/g)).toHaveLength(2);
+    Reflect.set(globalThis, 'AI_SDK_LOG_WARNINGS', false);
+    expect(log).not.toHaveBeenCalled();
+  },
+);
+
+test("a ToolLoopAgent without `onWarning` logs the provider's warnings", async () => {
+  const log = jest.fn();
+  Reflect.set(globalThis, 'AI_SDK_LOG_WARNINGS', log);
+  await readSent(makeLoop({ model: createOpenAI()('gpt-6-luna'), topK: 3 }));
+  Reflect.set(globalThis, 'AI_SDK_LOG_WARNINGS', false);
+  expect(log.mock.calls).toMatchObject([[{ warnings: [{ feature: 'topK' }] }]]);
 });
 
 test('a prompt with an invalid file is refused', async () => {

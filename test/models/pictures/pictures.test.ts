@@ -94,7 +94,7 @@ describe.each(MODELS)('%s', (_name, open, role) => {
     expect(model.calls).toHaveLength(2);
   });
 
-  test.each([6, 7] as const)('gets the same from a ToolLoopAgent of AI SDK %i', async (version) => {
+  test.each([6, 7] as const)('gets the same from a ToolLoopAgent with a tool of AI SDK %i', async (version) => {
     const toModelOutput = ({ output }: { output: string }) => ({
       type: 'content',
       value: [
@@ -103,7 +103,7 @@ describe.each(MODELS)('%s', (_name, open, role) => {
       ],
     });
     const { effect, ...shot } = { ...tools.screen_shot, ...(version === 7 && { toModelOutput }) };
-    const agent = new (loadSdk(version).ToolLoopAgent)({ model: open(), tools: { screen_shot: shot } });
+    const agent = new (loadSdk(7).ToolLoopAgent)({ model: open(), tools: { screen_shot: shot } });
     await run({ agent, rights: { screen_shot: { effect } } }, script);
     expectPictures(role);
     expect(model.calls).toHaveLength(2);
@@ -426,7 +426,7 @@ describe('a picture that a request leaves out', () => {
 
   test('reaches a tool that forwards its messages to another model, unless 20 newer ones follow it', async () => {
     const received: unknown[] = [];
-    const keep = ({ messages }: ToolExecutionOptions): void => void received.push(messages);
+    const keep = ({ messages }: ToolExecutionOptions<unknown>): void => void received.push(messages);
     const look = tool({
       inputSchema: z.object({}),
       onInputAvailable: keep,
@@ -474,7 +474,7 @@ describe('a picture that a request leaves out', () => {
   test('changes no request of a step or its retry, compared with a loop that keeps all pictures', async () => {
     const { effect, ...shot } = tools.screen_shot;
     const loop = { model: await openModel(GPT), instructions: 'Look.', tools: { screen_shot: shot } };
-    const agent = new (loadSdk(6).ToolLoopAgent)(loop);
+    const agent = new (loadSdk(7).ToolLoopAgent)(loop);
     const listRequests = async (name: string, fields: object): Promise<string[][]> => {
       const artifacts = new FileArtifactStore(`${folder.path}/${name}`);
       // The sizes make the limit of bytes apply, and some pictures are equal.

@@ -1,7 +1,7 @@
 // Hosts whose answers differ from OpenAI's, by name and as model objects.
 import { createOpenAI } from '@ai-sdk/openai';
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
-import type { LanguageModelV3 } from '@ai-sdk/provider';
+import type { LanguageModelV4 } from '@ai-sdk/provider';
 import { wrapLanguageModel } from 'ai';
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
@@ -33,7 +33,7 @@ const listReasoned = (): boolean[] =>
 const refusal = (message: string): ScriptedReply => ({ kind: 'error', status: 400, message });
 const GROQ = refusal("'messages.2' : property 'reasoning_content' is unsupported");
 
-function toObject(model: string): LanguageModelV3 {
+function toObject(model: string): LanguageModelV4 {
   const [name = '', ...id] = model.split('/');
   const provider =
     name === 'openai'

@@ -1,5 +1,6 @@
 // Tests models that a program passes as objects of the AI SDK.
 import { createOpenAI } from '@ai-sdk/openai';
+import { createOpenAI as createVersion6 } from 'openai-6';
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelObject } from '../../../src/models/providers/model-object';
@@ -15,10 +16,16 @@ const order = {
   run: () => 'shipped',
 } as const;
 
-describe.each(['responses', 'chat'] as const)("OpenAI's %s", (kind) => {
+describe.each([
+  ['responses', 6],
+  ['chat', 6],
+  ['responses', 7],
+  ['chat', 7],
+] as const)("OpenAI's %s of AI SDK %i", (kind, version) => {
   const openai = () => {
     const { OPENAI_BASE_URL: baseURL = '', OPENAI_API_KEY: apiKey = '' } = process.env;
-    return createOpenAI({ baseURL, apiKey })[kind]('gpt-5.4-mini');
+    const open: (id: string) => ModelObject = (version === 6 ? createVersion6 : createOpenAI)({ baseURL, apiKey })[kind];
+    return open('gpt-5.4-mini');
   };
 
   test.each([

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { createOpenAI } from '@ai-sdk/openai';
 import type { SharedV3ProviderOptions } from '@ai-sdk/provider';
-import { type ModelMessage, type Tool, generateText } from 'ai';
+import { type LanguageModel, type ModelMessage, type Tool, generateText } from 'ai';
 import { z } from 'zod';
 import { defineAgent } from '../../../src/activities/define-agent';
 import { modelAgent } from '../../../src/models/model-agent';
@@ -31,7 +31,7 @@ const lastTexts = () => server.calls.at(-1)?.request.messages.map(({ text }) => 
 type Settings = { readonly providerOptions?: SharedV3ProviderOptions; readonly tools?: Record<string, Tool> };
 
 /** Adds a turn to `messages`, without Cadre. Earlier versions sent the same request for a model object. */
-async function plainTurn(model: ReturnType<typeof gpt>, messages: ModelMessage[], settings: Settings = {}) {
+async function plainTurn(model: LanguageModel, messages: ModelMessage[], settings: Settings = {}) {
   messages.push({ role: 'user', content: 'next' });
   const { response, text } = await generateText({ model, messages, maxRetries: 0, ...settings });
   messages.push(...response.messages);

@@ -1,10 +1,11 @@
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
-import type { LanguageModelV3, LanguageModelV3CallOptions } from '@ai-sdk/provider';
+import type { LanguageModelV3CallOptions } from '@ai-sdk/provider';
 import type { Call } from '../../../src/activities/calls/call';
 import { modelAgent } from '../../../src/models/model-agent';
 import { modelFacts } from '../../../src/models/model-facts';
 import { loadPrices } from '../../../src/models/cost/prices';
+import type { ModelObject } from '../../../src/models/providers/model-object';
 import type { ProviderOptions } from '../../../src/models/providers/provider-options';
 import { openModel } from '../../../src/models/providers/providers';
 import {
@@ -40,7 +41,7 @@ function sentEffort(): string | undefined {
   return efforts.filter((one) => one !== undefined && one !== 'adaptive').join(' ') || undefined;
 }
 
-async function sentBy(model: string | LanguageModelV3, reasoningEffort: ReasoningEffort) {
+async function sentBy(model: string | ModelObject, reasoningEffort: ReasoningEffort) {
   const agent = modelAgent({
     name: 'greeter',
     description: 'Greets',
@@ -105,7 +106,8 @@ describe('a host gets the effort in the option that its provider reads', () => {
   });
 
   it.each(['chat', 'responses'] as const)('azure.%s', async (api) => {
-    expect(await sentBy(createOpenAI({ ...access(), name: 'azure' })[api]('gpt-5.2'), 'max')).toBe('xhigh');
+    const open: (id: string) => ModelObject = createOpenAI({ ...access(), name: 'azure' })[api];
+    expect(await sentBy(open('gpt-5.2'), 'max')).toBe('xhigh');
   });
 
   it('bedrock-mantle.responses', async () => {

@@ -49,8 +49,8 @@ function makeModel(fields: object = {}, provider = 'openai'): LanguageModelV3 {
   };
 }
 
-function runAgent(version: 6 | 7, settings: object, stream = false): Promise<{ output: unknown }> {
-  const agent = new (loadSdk(version).ToolLoopAgent)(settings);
+function runAgent(settings: object, stream = false): Promise<{ output: unknown }> {
+  const agent = new (loadSdk(7).ToolLoopAgent)(settings);
   return callAgent(modelAgent({ name: 'desk', description: 'Helps', agent, stream }), 'Hi');
 }
 
@@ -69,7 +69,7 @@ describe.each([6, 7] as const)('a model of AI SDK %i', (version) => {
       'Hi',
     );
     expect(sent.maxOutputTokens).toBe(500);
-    await runAgent(version, { model: limitTo(500), maxOutputTokens: 70 });
+    await runAgent({ model: limitTo(500), maxOutputTokens: 70 });
     expect(sent.maxOutputTokens).toBe(70);
   });
 
@@ -88,7 +88,7 @@ describe.each([6, 7] as const)('a model of AI SDK %i', (version) => {
       };
       const middleware = defaultSettingsMiddleware({ settings });
       const model = wrapLanguageModel({ model: { ...makeModel(), doGenerate }, middleware });
-      const { output } = await runAgent(version, {
+      const { output } = await runAgent({
         model,
         prepareCall: (call: object) => ({ ...call, ...ofCall }),
       });
@@ -115,11 +115,11 @@ describe.each([6, 7] as const)('a model of AI SDK %i', (version) => {
     const settings = {
       model: makeModel({ warnings }),
       onStepFinish: listen,
-      ...(version === 7 && { onWarning: listen }),
+      onWarning: listen,
     };
-    await runAgent(version, settings, stream);
-    expect(seen).toEqual(Array.from({ length: version === 7 ? 2 : 1 }, () => [warnings[0]]));
-    await runAgent(version, { ...settings, maxOutputTokens: 70 }, stream);
+    await runAgent(settings, stream);
+    expect(seen).toEqual([[warnings[0]], [warnings[0]]]);
+    await runAgent({ ...settings, maxOutputTokens: 70 }, stream);
     expect(seen.at(-1)).toEqual(warnings);
   });
 });

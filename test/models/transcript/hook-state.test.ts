@@ -1,5 +1,5 @@
 // The state of a ToolLoopAgent's hooks in situations that the AI SDK alone does not have.
-// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+// oxlint-disable typescript/no-explicit-any -- `loadSdk` has no types.
 import { z } from 'zod';
 import { defineAgent } from '../../../src/activities/define-agent';
 import { defineTask } from '../../../src/activities/tasks/define-task';
@@ -15,8 +15,8 @@ const MODEL = 'openai/gpt-6-luna';
 const inputSchema = z.object({ n: z.number().optional() });
 const page = { inputSchema, execute: ({ n }: any) => `page ${n} `.padEnd(2000, '.') };
 
-function desk(version: 6 | 7, settings: any, more: object = {}) {
-  const agent = new (loadSdk(version).ToolLoopAgent)({ model: MODEL, tools: { page }, ...settings });
+function desk(settings: any, more: object = {}) {
+  const agent = new (loadSdk(7).ToolLoopAgent)({ model: MODEL, tools: { page }, ...settings });
   const rights = Object.fromEntries(
     Object.keys(agent.tools).map((name) => [name, { effect: 'read' } as const]),
   );
@@ -37,7 +37,7 @@ test('masked messages, instructions, contexts and found tools outlast summaries 
     deferLoading: true,
     execute: (_: unknown, { context }: any) => context.account,
   };
-  const agent = desk(7, {
+  const agent = desk({
     tools: { page, refund, search: loadSdk(7).toolSearch() },
     prepareStep: ({ stepNumber, messages }: any) =>
       [
@@ -71,7 +71,7 @@ test('masked messages, instructions, contexts and found tools outlast summaries 
 
 test("a hook's own model call is counted and paid once, although its prompt has changed", async () => {
   let time = 0;
-  const agent = desk(7, {
+  const agent = desk({
     prepareStep: async ({ model, stepNumber }: any) =>
       stepNumber > 0
         ? {}
@@ -83,61 +83,59 @@ test("a hook's own model call is counted and paid once, although its prompt has 
   expect(step.requests.map(({ system }) => system.split('\n')[0])).toEqual(['Private note.']);
 });
 
-describe.each([6, 7] as const)('AI SDK %i', (version) => {
-  test('a delegate and a handoff repeat no event, and `activeTools` does not hide them', async () => {
-    const helper = (name: string) =>
-      defineAgent({
-        name,
-        description: 'Knows',
-        input: z.object({}),
-        output: z.string(),
-        trusted: true,
-        act: () => name,
-      });
-    const events: string[] = [];
-    const model = ScriptedModel.imitate(MODEL, ({ turn, tools }) => calling(tools[turn]?.name ?? '', {}));
-    const settings = {
-      model,
-      activeTools: ['page'],
-      onStepFinish: ({ stepNumber }: any) => events.push(`step ${stepNumber}`),
-      onFinish: ({ steps }: any) => events.push(`end after ${steps.length}`),
-    };
-    const agent = desk(version, settings, { agents: [helper('expert')], handoffs: [helper('manager')] });
-    const task = defineTask({
-      name: 'help',
-      description: 'Helps',
-      input: z.null(),
-      run: (_input, { call }) => call(agent, 'go'),
+test('a delegate and a handoff repeat no event, and `activeTools` does not hide them', async () => {
+  const helper = (name: string) =>
+    defineAgent({
+      name,
+      description: 'Knows',
+      input: z.object({}),
+      output: z.string(),
+      trusted: true,
+      act: () => name,
     });
-    expect(await callTask('help', null, { config: defineTeam({ agents: [agent], tasks: [task] }) })).toBe(
-      'manager',
-    );
-    expect(events).toEqual(['step 0', 'step 1', 'end after 2']);
+  const events: string[] = [];
+  const model = ScriptedModel.imitate(MODEL, ({ turn, tools }) => calling(tools[turn]?.name ?? '', {}));
+  const settings = {
+    model,
+    activeTools: ['page'],
+    onStepFinish: ({ stepNumber }: any) => events.push(`step ${stepNumber}`),
+    onFinish: ({ steps }: any) => events.push(`end after ${steps.length}`),
+  };
+  const agent = desk(settings, { agents: [helper('expert')], handoffs: [helper('manager')] });
+  const task = defineTask({
+    name: 'help',
+    description: 'Helps',
+    input: z.null(),
+    run: (_input, { call }) => call(agent, 'go'),
   });
+  expect(await callTask('help', null, { config: defineTeam({ agents: [agent], tasks: [task] }) })).toBe(
+    'manager',
+  );
+  expect(events).toEqual(['step 0', 'step 1', 'end after 2']);
+});
 
-  test('hooks get the results of a tool that a deployment has removed', async () => {
-    await expect(step.run(desk(version, {}), inOrder(calling('page', { n: 1 }), DOWN))).rejects.toThrow(
-      '503',
-    );
-    const prepareStep = ({ steps }: any) => ({ system: steps[0]?.toolResults[0].output.slice(0, 6) });
-    await step.run(desk(version, { tools: {}, prepareStep }), inOrder());
-    expect(step.requests[0]?.system).toMatch(/^page 1\n\n.*untrusted/s);
-  });
+test('hooks get the results of a tool that a deployment has removed', async () => {
+  await expect(step.run(desk({}), inOrder(calling('page', { n: 1 }), DOWN))).rejects.toThrow(
+    '503',
+  );
+  const prepareStep = ({ steps }: any) => ({ system: steps[0]?.toolResults[0].output.slice(0, 6) });
+  await step.run(desk({ tools: {}, prepareStep }), inOrder());
+  expect(step.requests[0]?.system).toMatch(/^page 1\n\n.*untrusted/s);
+});
 
-  test("the agent's step count replaces the default limit, also after a retry", async () => {
-    const agent = desk(version, { stopWhen: loadSdk(version).stepCountIs(24), toolChoice: 'required' });
-    const reading: Script = ({ turn, tools }) =>
-      tools.length === 0 ? `after ${turn}` : calling('page', { n: turn });
-    await expect(
-      step.run(agent, (request) => (request.turn === 21 ? DOWN : reading(request))),
-    ).rejects.toThrow('503');
-    await step.run(agent, reading);
-    expect(step.requests).toHaveLength(4);
-  });
+test("the agent's step count replaces the default limit, also after a retry", async () => {
+  const agent = desk({ stopWhen: loadSdk(7).stepCountIs(24), toolChoice: 'required' });
+  const reading: Script = ({ turn, tools }) =>
+    tools.length === 0 ? `after ${turn}` : calling('page', { n: turn });
+  await expect(
+    step.run(agent, (request) => (request.turn === 21 ? DOWN : reading(request))),
+  ).rejects.toThrow('503');
+  await step.run(agent, reading);
+  expect(step.requests).toHaveLength(4);
+});
 
-  test('the `output` that `prepareCall` returns is parsed and repaired', async () => {
-    const output = loadSdk(version).Output.object({ schema: z.object({ n: z.number() }) });
-    const agent = desk(version, { prepareCall: (call: object) => ({ ...call, output }) });
-    expect((await step.run(agent, inOrder('{"n":"one"}', '{"n":1}'))).output).toEqual({ n: 1 });
-  });
+test('the `output` that `prepareCall` returns is parsed and repaired', async () => {
+  const output = loadSdk(7).Output.object({ schema: z.object({ n: z.number() }) });
+  const agent = desk({ prepareCall: (call: object) => ({ ...call, output }) });
+  expect((await step.run(agent, inOrder('{"n":"one"}', '{"n":1}'))).output).toEqual({ n: 1 });
 });

@@ -1,5 +1,6 @@
 // Any provider can continue the tool loop of any other, against the rules of the strict scripted model.
 import { createOpenAI } from '@ai-sdk/openai';
+import { createOpenAI as createVersion6 } from 'openai-6';
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ModelObject } from '../../../src/models/providers/model-object';
@@ -28,7 +29,8 @@ const named = (model: string, id: Format['id']): Format => ({
 const openai = (kind: 'responses' | 'chat', sent: string): Format => ({
   model: () => {
     const { OPENAI_BASE_URL: baseURL = '', OPENAI_API_KEY: apiKey = '' } = process.env;
-    return createOpenAI({ baseURL, apiKey })[kind](sent);
+    const access = { baseURL, apiKey };
+    return kind === 'chat' ? createVersion6(access).chat(sent) : createOpenAI(access).responses(sent);
   },
   sent,
   id: (page) => `call_${kind}${page}`,
@@ -36,7 +38,7 @@ const openai = (kind: 'responses' | 'chat', sent: string): Format => ({
 const FORMATS = {
   'OpenAI by name': named('openai/gpt-6-luna', (page) => `call_named${page}`),
   "OpenAI's Responses": openai('responses', 'gpt-5.5'),
-  "OpenAI's Chat Completions": openai('chat', 'gpt-5.4-mini'),
+  "OpenAI's Chat Completions of AI SDK 6": openai('chat', 'gpt-5.4-mini'),
   Claude: named('anthropic/claude-haiku-5-5', (page) => `toolu_${page}`),
   'Claude at OpenRouter': named('openrouter/anthropic/claude-haiku-5.5', (page) => `toolu_vrtx_${page}`),
   Gemini: named('google/gemini-3-pro', (page) => `function-call-${page}`),

@@ -72,32 +72,30 @@ test('`writeFile` replaces its own text, and refuses a file that a person has ch
 describe('in a ToolLoopAgent', () => {
   const echo = tool({
     inputSchema: z.object({}),
-    execute: (_input, options) => [options.toolCallId, options.experimental_context],
+    execute: (_input, options) => [options.toolCallId],
   });
   const wrapped = (more: object): AnyAgent =>
     modelAgent({
       ...COMMON,
-      agent: new ToolLoopAgent({ model: MODEL, tools: { echo }, experimental_context: 'dry run', ...more }),
+      agent: new ToolLoopAgent({ model: MODEL, tools: { echo }, ...more }),
       rights: { echo: { trusted: true, compensate } },
     });
 
-  test("it gets its id and the agent's context", async () => {
+  test('it gets its id', async () => {
     const script = inOrder({ kind: 'answer', toolCalls: [{ id: 'c1', name: 'echo', input: {} }] });
-    expect(await run(wrapped({}), script)).toEqual(['["c1","dry run"]']);
+    expect(await run(wrapped({}), script)).toEqual(['["c1"]']);
   });
 
-  test.each([
-    { prepareStep: () => ({ experimental_context: 'for real' }) },
-    { prepareCall: (options: object) => ({ ...options, tools: { echo: { ...echo, execute: () => [] } } }) },
-  ])('a hook cannot change it: %#', async (hooks) => {
-    await expect(run(wrapped(hooks), inOrder())).rejects.toThrow(
+  test('a hook cannot replace it', async () => {
+    const prepareCall = (options: object) => ({ ...options, tools: { echo: { ...echo, execute: () => [] } } });
+    await expect(run(wrapped({ prepareCall }), inOrder())).rejects.toThrow(
       'A hook of the agent has replaced the tool echo',
     );
   });
 
   const toolsContext = { echo: { isDryRun: true } };
   test.each([{ toolsContext }, { prepareStep: () => ({ toolsContext }) }])(
-    'a `toolsContext` of AI SDK 7 for it is refused before any call: %#',
+    'a `toolsContext` for it is refused before any call: %#',
     async (more) => {
       model.calls.length = 0;
       await expect(run(wrapped(more), inOrder())).rejects.toThrow(

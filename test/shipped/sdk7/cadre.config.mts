@@ -44,15 +44,13 @@ const seven = modelAgent({
 
 const six = modelAgent({
   name: 'six',
-  description: 'A ToolLoopAgent of the newest AI SDK 6',
-  agent: new ai6.ToolLoopAgent({
-    model: 'anthropic/claude-haiku-5-5',
-    tools: {
-      look: ai6.tool({ inputSchema, execute: ({ order }) => note(`look ${order}`) }),
-      refund: ai6.tool({ inputSchema, needsApproval: true, execute: ({ order }) => note(`refund ${order}`) }),
-    },
-  }),
-  rights: { look: trusted, refund: trusted },
+  description: 'Tools of the newest AI SDK 6',
+  model: 'anthropic/claude-haiku-5-5',
+  instructions: 'Help.',
+  tools: {
+    look: { ...ai6.tool({ inputSchema, execute: ({ order }) => note(`look ${order}`) }), ...trusted },
+    refund: { ...ai6.tool({ inputSchema, needsApproval: true, execute: ({ order }) => note(`refund ${order}`) }), ...trusted },
+  },
 });
 
 const mixed = modelAgent({

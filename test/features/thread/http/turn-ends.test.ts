@@ -61,8 +61,8 @@ const writer = modelAgent({ ...base, name: 'writer', tools: { save: tool } });
 const write = { type: 'provider', id: 'openai.shell', args: {}, inputSchema } as const;
 const search = { ...write, id: 'openai.web_search' } as const;
 
-function makeDesk(name: string, version: 6 | 7, more: object = {}) {
-  const { ToolLoopAgent, hasToolCall, stepCountIs } = loadSdk(version);
+function makeDesk(name: string, more: object = {}) {
+  const { ToolLoopAgent, hasToolCall, stepCountIs } = loadSdk(7);
   const tools = {
     book: tool,
     look: tool,
@@ -90,7 +90,7 @@ function makeDesk(name: string, version: 6 | 7, more: object = {}) {
 
 function makeHosted(name: string, stream: boolean) {
   const { model: hosted, tracker } = imitateHostedMcp();
-  const agent = new (loadSdk(6).ToolLoopAgent)({ model: hosted, tools: { tracker } });
+  const agent = new (loadSdk(7).ToolLoopAgent)({ model: hosted, tools: { tracker } });
   return modelAgent({ name, description: 'For tests', agent, stream });
 }
 
@@ -98,9 +98,9 @@ let cadre: ServerCadre;
 let chats = 0;
 beforeAll(async () => {
   const agents = [
-    makeDesk('six', 6, { agents: [reader, writer], handoffs: [expert] }),
-    makeDesk('seven', 7, { stream: false }),
-    makeDesk('typed', 6, { output: z.object({ total: z.number() }) }),
+    makeDesk('team', { agents: [reader, writer], handoffs: [expert] }),
+    makeDesk('whole', { stream: false }),
+    makeDesk('typed', { output: z.object({ total: z.number() }) }),
     modelAgent({
       ...base,
       input: z.string(),
@@ -142,18 +142,18 @@ async function converse(agent: string, answers: string, approved = true) {
 }
 
 const ENDS = [
-  ['six', 'book,Paying. pay', 'stopWhen', 'Paying.'],
-  ['seven', 'picture', 'file', ''],
-  ['six', 'book,expert,', 'silence', ''],
-  ['six', 'look,,Repaired.', undefined, 'Repaired.'],
-  ['seven', 'One. look,look,Three. look', 'stopWhen', 'One.\n\nThree.'],
-  ['six', 'done', 'stopWhen', ''],
-  ['six', 'picture', 'file', ''],
-  ['seven', 'book,look,', 'silence', ''],
-  ['six', 'Here. look,', 'silence', 'Here.'],
-  ['six', 'writer,save,Saved.,', 'silence', ''],
-  ['six', 'expert,,Repaired.', undefined, 'Repaired.'],
-  ['six', 'reader,Over. expert,,Read.,,Repaired.', undefined, 'Repaired.'],
+  ['team', 'book,Paying. pay', 'stopWhen', 'Paying.'],
+  ['whole', 'picture', 'file', ''],
+  ['team', 'book,expert,', 'silence', ''],
+  ['team', 'look,,Repaired.', undefined, 'Repaired.'],
+  ['whole', 'One. look,look,Three. look', 'stopWhen', 'One.\n\nThree.'],
+  ['team', 'done', 'stopWhen', ''],
+  ['team', 'picture', 'file', ''],
+  ['whole', 'book,look,', 'silence', ''],
+  ['team', 'Here. look,', 'silence', 'Here.'],
+  ['team', 'writer,save,Saved.,', 'silence', ''],
+  ['team', 'expert,,Repaired.', undefined, 'Repaired.'],
+  ['team', 'reader,Over. expert,,Read.,,Repaired.', undefined, 'Repaired.'],
 ] as const;
 
 test.each(ENDS.slice(0, rounds(4, ENDS.length)))(
@@ -197,7 +197,7 @@ test('a text that reaches `maxOutputTokens` ends its turn, which keeps its effec
 
 test('a repeated answer replaces the cut-off text, but not the tool that the provider has run', async () => {
   script = ['hosted_write Once...', 'Whole.'];
-  const thread = cadre.client.thread('repeated', { agent: 'six' });
+  const thread = cadre.client.thread('repeated', { agent: 'team' });
   const turn = await thread.send('Go.');
   await turn.result();
   const answer = (await thread.messages({ ui: true })).at(-1);
@@ -213,7 +213,7 @@ test.each([
   ['hosted_write', 'silence'],
   ['hosted_search,Found.', undefined],
 ])('the answers "%s" of a provider\'s tool end with the reason %s', async (answers, stopReason) => {
-  const { answer } = await converse('six', answers);
+  const { answer } = await converse('team', answers);
   expect([answer?.failure, answer?.stopReason, script]).toEqual([undefined, stopReason, []]);
 });
 

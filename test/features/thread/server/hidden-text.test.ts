@@ -1,5 +1,5 @@
 // A text that `prompt`, `prepareStep` or a guard has removed is in no later request. Each such text matches SECRET.
-// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+// oxlint-disable typescript/no-explicit-any -- `loadSdk` has no types.
 import { z } from 'zod';
 import { ApplicationFailure, defineAgent, defineTeam, modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
@@ -26,14 +26,14 @@ const tools = {
   book: { ...tool, run: () => effects.push('book'), compensate: () => void effects.push('cancel') },
 };
 
-function withHook(name: string, version: 6 | 7, change: (messages: any[]) => any[], handoffs: string[] = []) {
+function withHook(name: string, change: (messages: any[]) => any[], handoffs: string[] = []) {
   return modelAgent({
     name,
     description: 'Helps',
     handoffs,
     trusted: true,
     rights: { charge: { effect: 'write', trusted: true } },
-    agent: new (loadSdk(version).ToolLoopAgent)({
+    agent: new (loadSdk(7).ToolLoopAgent)({
       model: MODEL,
       instructions: name,
       tools: { charge: { inputSchema: z.object({}), execute: () => 'Paid with SECRET1' } },
@@ -42,9 +42,7 @@ function withHook(name: string, version: 6 | 7, change: (messages: any[]) => any
   });
 }
 const maskResults = (messages: any[]) => messages.map((one) => (one.role === 'tool' ? mask(one) : one));
-const clerks = ([6, 7] as const).map((version) =>
-  withHook(`clerk${version}`, version, maskResults, ['other']),
-);
+const clerk = withHook('clerk', maskResults, ['other']);
 const guard = modelAgent({ ...common('guard'), trusted: true });
 const support = modelAgent({ ...common('support'), tools });
 const sales = modelAgent({ ...common('sales'), handoffs: [support] });
@@ -63,18 +61,18 @@ const front = defineAgent({
 });
 const team = defineTeam({
   agents: [
-    ...clerks,
-    modelAgent({ ...common('other'), handoffs: [...clerks, 'last-four'] }),
-    modelAgent({ ...common('lead'), agents: clerks.map((agent) => ({ agent, remembers: true })) }),
+    clerk,
+    modelAgent({ ...common('other'), handoffs: [clerk, 'last-four'] }),
+    modelAgent({ ...common('lead'), agents: [{ agent: clerk, remembers: true }] }),
     modelAgent({
       ...common('prompted'),
       input: z.string(),
       prompt: (text) => (text.includes('THROW') ? block() : mask(text)),
     }),
-    withHook('masks', 7, mask),
-    withHook('mutates', 6, (messages) => messages.map((one) => Object.assign(one, mask(one)))),
-    withHook('filters', 6, (messages) => messages.filter((one) => !JSON.stringify(one).match(SECRET))),
-    withHook('last-four', 7, (messages) => messages.slice(-4), ['other']),
+    withHook('masks', mask),
+    withHook('mutates', (messages) => messages.map((one) => Object.assign(one, mask(one)))),
+    withHook('filters', (messages) => messages.filter((one) => !JSON.stringify(one).match(SECRET))),
+    withHook('last-four', (messages) => messages.slice(-4), ['other']),
     guard,
     support,
     sales,
@@ -162,29 +160,29 @@ describe('`prompt`', () => {
 });
 
 describe('`prepareStep`', () => {
-  test.each(['clerk6', 'clerk7'])('a tool result of %s stays hidden in its next call', async (clerk) => {
-    await say(open('lead'), 'Pay.', [clerk, 'charge', undefined, clerk, 'charge']);
+  test('a tool result of a delegate stays hidden in its next call', async () => {
+    await say(open('lead'), 'Pay.', ['clerk', 'charge', undefined, 'clerk', 'charge']);
     expect(findSecrets()).toEqual([]);
-    expect(lastTexts(requestsOf(clerk))[0]).toMatch(
+    expect(lastTexts(requestsOf('clerk'))[0]).toMatch(
       /Result of charge:\nPaid with \[hidden\][^]*next call follows/,
     );
   });
 
   test('a tool result stays hidden after a handoff back, and each passage has its speaker', async () => {
-    const thread = open('clerk7');
+    const thread = open('clerk');
     await say(thread, 'Pay.', ['charge', 'transfer_to_other']);
-    await say(thread, 'Back.', ['transfer_to_clerk7', 'transfer_to_other']);
-    expect(findSecrets(requestsOf('clerk7'))).toEqual([]);
+    await say(thread, 'Back.', ['transfer_to_clerk', 'transfer_to_other']);
+    expect(findSecrets(requestsOf('clerk'))).toEqual([]);
     const labels = (agent: string) => lastTexts(requestsOf(agent))[0]?.match(/^.* (said|called)/gm);
     const first = [
       'The user said',
-      'clerk7 called',
-      'clerk7 called',
+      'clerk called',
+      'clerk called',
       'other said',
       'The user said',
       'other called',
     ];
-    expect([labels('clerk7'), labels('other')]).toEqual([first, [...first, 'clerk7 called']]);
+    expect([labels('clerk'), labels('other')]).toEqual([first, [...first, 'clerk called']]);
   });
 
   test('a hook that keeps the last four messages still gets the request after a handoff back', async () => {
@@ -193,7 +191,7 @@ describe('`prepareStep`', () => {
   });
 
   test('a tool result stays hidden in the note after an edit', async () => {
-    const thread = open('clerk6');
+    const thread = open('clerk');
     await say(thread, 'Pay.', ['charge'], { id: 'first' });
     await say(thread, 'Wait.', [], { replaces: 'first' });
     expect(findSecrets()).toEqual([]);
@@ -388,7 +386,7 @@ describe('a call with `conversation`', () => {
 
 test('a deletion removes the messages of a conversation and of a handoff', async () => {
   const { artifacts } = cadre.client;
-  const [guarded, handing] = [open('front'), open('clerk6')];
+  const [guarded, handing] = [open('front'), open('clerk')];
   const { state } = await (await say(guarded, 'Erase me.')).describe();
   const { stored } = (state.steps['answer.support'] as any).history;
   const { record } = JSON.parse(Buffer.from(await artifacts.get(stored)).toString()).history.blocks[0];

@@ -1,5 +1,5 @@
 // Imported messages pass through the agent's `prompt` and `prepareStep`, with a real server and a strict model.
-// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+// oxlint-disable typescript/no-explicit-any -- `loadSdk` has no types.
 import type { UIMessage } from 'ai';
 import { z } from 'zod';
 import { defineTeam, modelAgent, untrusted } from '../../../../src';
@@ -15,9 +15,8 @@ const pay = jest.fn(() => 'paid');
 let prompted: string[];
 let refused: string | undefined;
 let prepare: (messages: any[]) => any[];
-const agents = ([6, 7] as const).map((version) =>
-  modelAgent({
-    name: `desk${version}`,
+const desk =   modelAgent({
+    name: 'desk',
     description: 'Helps',
     input: z.string().trim(),
     prompt: (text, { dataParts = [] }) => {
@@ -26,7 +25,7 @@ const agents = ([6, 7] as const).map((version) =>
       const pastes = dataParts.filter(({ type }) => type === 'data-paste');
       return [text, ...pastes.map(({ data }) => untrusted('paste', String(data)))].join('\n');
     },
-    agent: new (loadSdk(version).ToolLoopAgent)({
+    agent: new (loadSdk(7).ToolLoopAgent)({
       model: 'openai/gpt-6-luna',
       tools: {
         read: { inputSchema: z.object({}), execute: () => 'A new page' },
@@ -35,8 +34,7 @@ const agents = ([6, 7] as const).map((version) =>
       prepareStep: ({ messages }: any) => ({ messages: prepare(messages) }),
     } as any),
     rights: { read: { effect: 'read' }, pay: { effect: 'write' } },
-  }),
-);
+  });
 const plain = modelAgent({
   name: 'plain',
   description: 'Helps',
@@ -47,7 +45,7 @@ const plain = modelAgent({
 let cadre: ServerCadre;
 let threads = 0;
 beforeAll(async () => {
-  cadre = await startServerCadre(defineTeam({ agents: [...agents, plain] }).agents);
+  cadre = await startServerCadre(defineTeam({ agents: [desk, plain] }).agents);
 });
 afterAll(() => cadre.close());
 beforeEach(() => {
@@ -63,7 +61,7 @@ beforeEach(() => {
   });
 });
 
-const thread = (agent = 'desk6') => cadre.client.thread(`chat-${threads}`, { agent });
+const thread = (agent = 'desk') => cadre.client.thread(`chat-${threads}`, { agent });
 const appendAsNew = (messages: UIMessage[], { trusted = false } = {}) =>
   thread().append(messages, { trusted, asNew: true });
 const lastTexts = () => model.calls.at(-1)?.request.messages.map((message) => message.text) ?? [];
@@ -92,7 +90,7 @@ async function askToPay(): Promise<void> {
 }
 
 test('an import without `asNew` causes no call of `prompt`, and keeps the request of released cassettes', async () => {
-  prepare = (messages) => loadSdk(6).pruneMessages({ messages, toolCalls: 'all' });
+  prepare = (messages) => loadSdk(7).pruneMessages({ messages, toolCalls: 'all' });
   await thread().append(chat([text('Find'), paste('A lamp')], [call('See [1]\n\nEnd')]), { trusted: true });
   await say('one');
   expect([prompted, lastTexts()]).toEqual([
@@ -101,16 +99,13 @@ test('an import without `asNew` causes no call of `prompt`, and keeps the reques
   ]);
 });
 
-test.each([
-  [6, true],
-  [7, false],
-] as const)(
-  '`pruneMessages` of AI SDK %i drops imported results, so they need no summary',
-  async (version, trusted) => {
-    prepare = (messages) => loadSdk(version).pruneMessages({ messages, toolCalls: 'before-last-message' });
+test.each([true, false])(
+  '`pruneMessages` drops imported results, so they need no summary (trusted: %s)',
+  async (trusted) => {
+    prepare = (messages) => loadSdk(7).pruneMessages({ messages, toolCalls: 'before-last-message' });
     const calls = Array.from({ length: 8 }, () => call('An old page [1]\n\n'.repeat(2500)));
     await appendAsNew(chat([text('Find')], [text('Searching'), ...calls, text('Found')]), { trusted });
-    await say('read', `desk${version}`);
+    await say('read');
     expect(lastTexts()).toEqual([
       'Find',
       'Searching\n\nFound',
@@ -139,7 +134,7 @@ test('the calls that `prepareStep` keeps reach the provider as the same text as 
     results = messages.filter(({ role }) => role === 'tool').flatMap(({ content }) => content);
     return messages.with(0, { role: 'user', content: 'Changed' });
   };
-  await say('read', 'desk7');
+  await say('read');
   expect(lastTexts().slice(0, 3)).toEqual(['Changed', answer, 'one']);
   expect(results).toMatchObject([
     { toolName: 'search', output: { type: 'text', value: untrusted('tool search', 'Lamp') } },

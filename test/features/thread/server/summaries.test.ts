@@ -1,5 +1,5 @@
 // Summaries of a thread that fail, and those that a regeneration finds again.
-// oxlint-disable typescript/no-explicit-any -- the settings of the two versions have no common type.
+// oxlint-disable typescript/no-explicit-any -- `loadSdk` has no types.
 import { z } from 'zod';
 import { modelAgent } from '../../../../src';
 import type { Thread } from '../../../../src/features/thread/client/thread';
@@ -18,12 +18,11 @@ const desk = modelAgent({
 });
 const pay = jest.fn(() => 'Paid.');
 const onError = jest.fn();
-/** These agents drop the earlier turns, unless the user's message is "all". */
-const forgetful = ([6, 7] as const).map((version) =>
-  modelAgent({
-    name: `forgetful${version}`,
+/** This agent drops the earlier turns, unless the user's message is "all". */
+const forgetful =   modelAgent({
+    name: 'forgetful',
     description: 'Helps',
-    agent: new (loadSdk(version).ToolLoopAgent)({
+    agent: new (loadSdk(7).ToolLoopAgent)({
       model: 'openai/gpt-6-luna',
       tools: {
         read: { inputSchema: z.object({}), execute: () => 'A page.' },
@@ -36,8 +35,7 @@ const forgetful = ([6, 7] as const).map((version) =>
       },
     } as any),
     rights: { read: { effect: 'read' }, pay: { effect: 'write' } },
-  }),
-);
+  });
 const EMPTY: ScriptedReply = { kind: 'answer', reasoning: 'Hm.' };
 const TOO_LONG: ScriptedReply = {
   kind: 'error',
@@ -48,7 +46,7 @@ const isSummary = ({ system }: ScriptedRequest): boolean => system.startsWith('S
 
 let cadre: ServerCadre;
 beforeAll(async () => {
-  cadre = await startServerCadre([desk, ...forgetful]);
+  cadre = await startServerCadre([desk, forgetful]);
 });
 afterAll(() => cadre.close());
 
@@ -143,9 +141,9 @@ test('a regeneration and an edit reuse the summary of the turns that stay', asyn
   expect((await thread.cost()).total.calls).toBe(9);
 });
 
-test.each([6, 7])('the earlier turns are measured after `prepareStep` of AI SDK %i', async (version) => {
+test('the earlier turns are measured after `prepareStep`', async () => {
   model.becomes(script('The code is 4471'));
-  const thread = await fill(`measured${version}`, 5, `forgetful${version}`);
+  const thread = await fill('measured', 5, 'forgetful');
   expect(await say(thread, 'one')).toEqual(['forgotten', 0]);
   expect(await say(thread, 'all')).toEqual(['code is 4471', 1]);
   expect(model.calls).toHaveLength(2);
@@ -158,7 +156,7 @@ test('a write tool asks for approval although `prepareStep` has dropped the untr
       ? 'Done.'
       : { kind: 'answer', toolCalls: [{ name: messages[0]?.text ?? '', input: {} }] },
   );
-  const thread = cadre.client.thread('dropped', { agent: 'forgetful6' });
+  const thread = cadre.client.thread('dropped', { agent: 'forgetful' });
   await say(thread, 'read');
   const turn = await thread.send('pay');
   let hasAsked = false;

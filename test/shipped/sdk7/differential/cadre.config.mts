@@ -1,4 +1,5 @@
-// One agent for each setup.
+// One agent for each setup. A ToolLoopAgent is of version 7, also with the model and the tools of version 6.
+import { ToolLoopAgent } from 'ai';
 import { defineTeam, modelAgent } from 'cadre';
 import { SETUPS, createModel, createTools } from './setups.mts';
 
@@ -11,7 +12,7 @@ const agents = SETUPS.map((setup) => {
   const local = Object.keys(tools).filter((name) => tools[name].type !== 'provider');
   if (setup.kind === 'agent') {
     const rights = Object.fromEntries(local.map((name) => [name, RIGHTS]));
-    return modelAgent({ ...common, agent: new setup.sdk.ToolLoopAgent({ ...settings, tools }), rights });
+    return modelAgent({ ...common, agent: new ToolLoopAgent({ ...settings, tools }), rights });
   }
   const withRights = Object.fromEntries(local.map((name) => [name, { ...tools[name], ...RIGHTS }]));
   return modelAgent({ ...common, ...settings, tools: { ...tools, ...withRights } });
