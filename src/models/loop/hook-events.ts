@@ -1,5 +1,5 @@
 /**
- * Calls each of the agent's listeners, such as `onStepFinish`, once per event. The AI SDK reports the last step again in the next
+ * Calls each of the agent's listeners, such as `onStepEnd`, once per event. The AI SDK reports the last step again in the next
  * attempt, so an empty record notes each call. It is written afterwards, so a crash can repeat an event but cannot lose it.
  */
 import { ownerFolder, ownerOfAction } from '../../storage/owner-folder';

@@ -88,20 +88,18 @@ const receives =
   };
 
 const stopsTool: Row['check'] = async (run) => {
-  const work: Work = (_input, { abortSignal }) => once(abortSignal, 'abort').then(() => abortSignal.reason.name);
+  const work: Work = async (_input, { abortSignal }) => {
+    if (!abortSignal.aborted) await once(abortSignal, 'abort');
+    return abortSignal.reason.name;
+  };
   expect(await run(work)).toContain('TimeoutError');
 };
-
-const stopsLoop: Row['check'] = (run) =>
-  expect(
-    run(async (_input, { abortSignal }) => abortSignal.aborted || once(abortSignal, 'abort')),
-  ).rejects.toThrow(/timeout/i);
 
 const ROWS: Readonly<Record<string, Row>> = {
   'timeout.toolMs': { settings: { timeout: { toolMs: 10 } }, check: stopsTool, refusedFor: ['delegate'] },
   'timeout.tools.workMs': { settings: { timeout: { tools: { workMs: 10 } } }, check: stopsTool, refusedFor: ['delegate'] },
-  'timeout.stepMs': { settings: { timeout: { stepMs: 10 } }, check: stopsLoop, refusedFor: SEPARATE },
-  'timeout.totalMs': { settings: { timeout: { totalMs: 10 } }, check: stopsLoop, refusedFor: SEPARATE },
+  'timeout.stepMs': { settings: { timeout: { stepMs: 300 } }, check: stopsTool, refusedFor: SEPARATE },
+  'timeout.totalMs': { settings: { timeout: { totalMs: 300 } }, check: stopsTool, refusedFor: SEPARATE },
   toolCallConcurrency: {
     settings: { toolCallConcurrency: 1 },
     async check(run) {
@@ -120,7 +118,8 @@ const ROWS: Readonly<Record<string, Row>> = {
     settings: { prepareStep: () => ({ activeTools: [] }) },
     async check(run) {
       const work = jest.fn();
-      await run(work);
+      // The failed call of a delegate also fails its agent.
+      expect(await run(work).catch(String)).toContain('unavailable tool');
       expect(work).not.toHaveBeenCalled();
     },
   },

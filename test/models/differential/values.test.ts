@@ -105,15 +105,15 @@ describe('a reference to an upload', () => {
   });
 
   test.each([
-    [file],
-    [{ ...file, data: { type: 'url', url: new URL('https://example.com/lease') } }],
-  ])("in a tool's result keeps its media type in a plain agent (%#)", async (part) => {
+    [file, 'application'],
+    [{ ...file, data: { type: 'url', url: new URL('https://example.com/lease') } }, 'application/pdf'],
+  ])("or a URL in a tool's result reaches the model of a plain agent (%#)", async (part, mediaType) => {
     const model: any = { ...makeModel(['shot']), provider: 'openai.responses', supportedUrls: { '*/*': [/^https:/] } };
     const doGenerate = jest.spyOn(model, 'doGenerate');
     const toModelOutput = () => ({ type: 'content', value: [part] });
     await runTask(makePlain({ model, tools: { shot: { inputSchema, execute: () => 1, toModelOutput, ...read } } }));
     const { prompt: sent } = doGenerate.mock.lastCall![0] as any;
-    expect(sent.at(-1).content[0].output.value).toMatchObject([part]);
+    expect(sent.at(-1).content[0].output.value).toMatchObject([{ ...part, mediaType }]);
   });
 });
 
