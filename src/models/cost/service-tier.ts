@@ -33,13 +33,10 @@ export function reportedTier(metadata: SharedV3ProviderMetadata = {}): ServiceTi
   const tiers = Object.values(metadata).map((fields) => {
     const tier = valueAt(fields, ['serviceTier']);
     // Anthropic's `serviceTier` is prepaid capacity, so only its speed counts.
-    if (valueAt(fields, ['usage', 'output_tokens']) !== undefined) return tierOf(valueAt(fields, ['usage', 'speed']));
+    if (valueAt(fields, ['usage', 'output_tokens']) !== undefined)
+      return tierOf(valueAt(fields, ['usage', 'speed']));
     // In order: Bedrock, OpenAI and Gemini, Vertex.
-    return tierOf(
-      valueAt(tier, ['type']) ??
-        tier ??
-        valueAt(fields, ['usageMetadata', 'trafficType']),
-    );
+    return tierOf(valueAt(tier, ['type']) ?? tier ?? valueAt(fields, ['usageMetadata', 'trafficType']));
   });
   return tiers.find((tier) => tier !== undefined);
 }

@@ -10,6 +10,8 @@ export function filterDeprecations(listen: LogWarningsFunction | undefined): Log
     const warnings = event.warnings.filter(
       (warning) => warning.type !== 'deprecated' || !STORED_FORM.test(warning.setting),
     );
-    return warnings.length === 0 ? undefined : (listen ?? aiSdkInternals().logWarnings)({ ...event, warnings });
+    return warnings.length === 0
+      ? undefined
+      : (listen ?? aiSdkInternals().logWarnings)({ ...event, warnings });
   };
 }

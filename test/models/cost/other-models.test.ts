@@ -26,7 +26,11 @@ function callClaude(options: Options, usage: object = tokens(1000, 500), model =
   const fetch = async () =>
     Response.json({ id: 'm', type: 'message', content, stop_reason: 'end_turn', usage });
   const provider = createAnthropic({ baseURL: 'http://127.0.0.1/v1', apiKey: 'any', fetch });
-  return observedCall(languageModel<never>(provider(model)), `anthropic/${model}`, { prompt, maxOutputTokens: 1000, ...options });
+  return observedCall(languageModel<never>(provider(model)), `anthropic/${model}`, {
+    prompt,
+    maxOutputTokens: 1000,
+    ...options,
+  });
 }
 
 const withAdvisor = (args: JSONObject): Options => ({

@@ -51,8 +51,7 @@ function makeTeam(
     name !== 'search' && !(scenario.features.includes('context') && name === 'pay');
   // Cadre skips the writes after the call of an unknown tool.
   const calls = scenario.answers.flat();
-  const hasUnknownTool =
-    calls.includes('misspelt') && !scenario.features.includes('repair');
+  const hasUnknownTool = calls.includes('misspelt') && !scenario.features.includes('repair');
   const rights = Object.keys(agent.tools)
     .filter((name) => name !== 'web')
     .map((name) => [
@@ -133,10 +132,7 @@ test.each(INTERRUPTIONS)(
   'requests, tool runs, events and the result are the same when interrupted by %s',
   async (interruption) => {
     const isSame = fc.property(scenarios, async (scenario) => {
-      const [expected, got] = [
-        await runOnSdk(scenario),
-        await runOnCadre(scenario, interruption),
-      ];
+      const [expected, got] = [await runOnSdk(scenario), await runOnCadre(scenario, interruption)];
       expect(listDifferences(expected, got)).toEqual([]);
     });
     await fc.assert(isSame, { ...cases(12, 150), examples: [[EVERYTHING], [FILES]], endOnFailure: true });

@@ -165,9 +165,7 @@ test.each([
     'experimental_toolCallers',
     wrap({ prepareCall: (call: object) => ({ ...call, experimental_toolCallers: { pay: ['pay'] } }) }),
   ],
-])('the refusal names %s', (text, definition) =>
-  expect(runWithoutEffect(definition)).rejects.toThrow(text),
-);
+])('the refusal names %s', (text, definition) => expect(runWithoutEffect(definition)).rejects.toThrow(text));
 
 test('an override of prepareCall runs around the setting, and leaves its instance unchanged', async () => {
   class Brief extends Agent {
@@ -255,12 +253,12 @@ test('a delegate runs only if toolApproval lets it', async () => {
     }),
   ];
   for (const toolApproval of [{ pay: 'user-approval' }, () => 'denied'])
-    await expect(
-      runWithoutEffect({ agent: new Agent({ model, toolApproval }), agents }),
-    ).rejects.toThrow('for the delegate pay');
-  expect(
-    await run({ agent: new Agent({ model, toolApproval: () => 'approved' }), agents }),
-  ).toContain('paid');
+    await expect(runWithoutEffect({ agent: new Agent({ model, toolApproval }), agents })).rejects.toThrow(
+      'for the delegate pay',
+    );
+  expect(await run({ agent: new Agent({ model, toolApproval: () => 'approved' }), agents })).toContain(
+    'paid',
+  );
 });
 
 test('toolApproval does not judge a delegate again after it has run', async () => {

@@ -67,17 +67,17 @@ const FEATURES = {
   }),
   listeners: (kit) =>
     listen(
-          kit,
-          'onStart',
-          'onStepStart',
-          'onLanguageModelCallStart',
-          'onLanguageModelCallEnd',
-          'onToolExecutionStart',
-          'onToolExecutionEnd',
-          'onStepEnd',
-          'onEnd',
-          'onWarning',
-        ),
+      kit,
+      'onStart',
+      'onStepStart',
+      'onLanguageModelCallStart',
+      'onLanguageModelCallEnd',
+      'onToolExecutionStart',
+      'onToolExecutionEnd',
+      'onStepEnd',
+      'onEnd',
+      'onWarning',
+    ),
   telemetry: ({ note }) => ({
     experimental_telemetry: {
       isEnabled: true,
@@ -154,12 +154,12 @@ const PROMPT = 'Pay with card 4111.';
 /** Returns the prompt of a scenario, with a file in each form. */
 export function makePrompt({ features }: Scenario): any {
   if (!features.includes('files') || features.includes('override')) return PROMPT;
-  const forms =
-    [PNG,
-          { type: 'data', data: PNG },
-          { type: 'url', url: new URL(`data:image/png;base64,${PNG}`) },
-          { type: 'reference', reference: { openai: 'file-1' } },
-        ];
+  const forms = [
+    PNG,
+    { type: 'data', data: PNG },
+    { type: 'url', url: new URL(`data:image/png;base64,${PNG}`) },
+    { type: 'reference', reference: { openai: 'file-1' } },
+  ];
   const files = forms.map((data) => ({ type: 'file', mediaType: 'image/png', data }));
   return [{ role: 'user', content: [{ type: 'text', text: PROMPT }, ...files] }];
 }
@@ -269,9 +269,7 @@ export function makeAgent(
     picture: tool(() => PNG, {
       toModelOutput: ({ output: data }: any) => ({
         type: 'content',
-        value: [
-          { type: 'file', mediaType: 'image/png', data: { type: 'data', data } },
-        ],
+        value: [{ type: 'file', mediaType: 'image/png', data: { type: 'data', data } }],
       }),
     }),
     web: {

@@ -40,7 +40,12 @@ function makeModel(calls: readonly (readonly [name: string, n: unknown])[]): any
 
 async function runTask(definition: any): Promise<unknown> {
   const desk = modelAgent({ ...COMMON, ...definition });
-  const task = defineTask({ ...COMMON, name: 'help', input: z.null(), run: (_input, { call }) => call(desk, 'go') });
+  const task = defineTask({
+    ...COMMON,
+    name: 'help',
+    input: z.null(),
+    run: (_input, { call }) => call(desk, 'go'),
+  });
   const config = defineTeam({ agents: [desk], tasks: [task] });
   return callTask('help', null, { config, answers: ANSWERS, full: true });
 }
@@ -74,7 +79,12 @@ interface Row {
   readonly refusedFor?: readonly Kind[];
 }
 
-const TWO_CALLS = () => ({ model: makeModel([['work', 1], ['work', 2]]) });
+const TWO_CALLS = () => ({
+  model: makeModel([
+    ['work', 1],
+    ['work', 2],
+  ]),
+});
 const SANDBOX = { description: 'A sandbox' };
 const SEPARATE = ['compensated', 'delegate'] as const;
 
@@ -97,7 +107,11 @@ const stopsTool: Row['check'] = async (run) => {
 
 const ROWS: Readonly<Record<string, Row>> = {
   'timeout.toolMs': { settings: { timeout: { toolMs: 10 } }, check: stopsTool, refusedFor: ['delegate'] },
-  'timeout.tools.workMs': { settings: { timeout: { tools: { workMs: 10 } } }, check: stopsTool, refusedFor: ['delegate'] },
+  'timeout.tools.workMs': {
+    settings: { timeout: { tools: { workMs: 10 } } },
+    check: stopsTool,
+    refusedFor: ['delegate'],
+  },
   'timeout.stepMs': { settings: { timeout: { stepMs: 300 } }, check: stopsTool, refusedFor: SEPARATE },
   'timeout.totalMs': { settings: { timeout: { totalMs: 300 } }, check: stopsTool, refusedFor: SEPARATE },
   toolCallConcurrency: {
@@ -182,7 +196,11 @@ test('the time limit of a write tool does not count its wait for an earlier writ
     if (n === 1) await once(abortSignal, 'abort').then(() => delay(20));
     return isAborted ? 'too late' : 'in time';
   };
-  const agent = new ToolLoopAgent({ ...TWO_CALLS(), tools: { work: { inputSchema, execute } }, timeout: { toolMs: 10 } });
+  const agent = new ToolLoopAgent({
+    ...TWO_CALLS(),
+    tools: { work: { inputSchema, execute } },
+    timeout: { toolMs: 10 },
+  });
   expect(await runTask({ agent, rights: { work: { trusted: true } } })).toMatch(/in time.*in time/);
 });
 
@@ -192,19 +210,32 @@ test('`prepareCall` cannot change the time limit of a tool with `compensate`', (
 });
 
 test('a handoff is free of the time limits', async () => {
-  const next = defineAgent({ ...COMMON, name: 'next', input: inputSchema, output: z.string(), act: () => 'Taken.' });
+  const next = defineAgent({
+    ...COMMON,
+    name: 'next',
+    input: inputSchema,
+    output: z.string(),
+    act: () => 'Taken.',
+  });
   const timeout = { toolMs: 1, totalMs: 100_000 };
   const agent = new ToolLoopAgent({ model: makeModel([['transfer_to_next', 1]]), timeout });
   expect(await runTask({ agent, handoffs: [next] })).toBe('Taken.');
 });
 
 test('`toolCallConcurrency` is refused next to a tool of the browser', () => {
-  const agent = new ToolLoopAgent({ model: makeModel([]), tools: { pick: { inputSchema } }, toolCallConcurrency: 1 });
+  const agent = new ToolLoopAgent({
+    model: makeModel([]),
+    tools: { pick: { inputSchema } },
+    toolCallConcurrency: 1,
+  });
   return expect(runTask({ agent })).rejects.toThrow('`toolCallConcurrency`');
 });
 
 test("a provider's tool that runs other tools in the background is refused", async () => {
   const settings: any = { model: makeModel([]), tools: { wait: anthropic.tools.wait_20261101({}) } };
-  for (const definition of [{ ...settings, instructions: 'Help.' }, { agent: new ToolLoopAgent(settings), rights: { wait: {} } }])
+  for (const definition of [
+    { ...settings, instructions: 'Help.' },
+    { agent: new ToolLoopAgent(settings), rights: { wait: {} } },
+  ])
     await expect(runTask(definition)).rejects.toThrow('`tools.wait`');
 });

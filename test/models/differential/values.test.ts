@@ -91,7 +91,10 @@ describe('a reference to an upload', () => {
     [6, createOpenAI6],
     [7, createOpenAI],
   ])('reaches OpenAI through a model of AI SDK %i', async (_version, create) => {
-    for (const make of [(model: object) => makePlain({ model, prompt }), (model: object) => makeLoop({ model }, { prompt })]) {
+    for (const make of [
+      (model: object) => makePlain({ model, prompt }),
+      (model: object) => makeLoop({ model }, { prompt }),
+    ]) {
       // `ScriptedModel` has no uploads.
       const fetch = jest.fn().mockResolvedValue(new Response('{}', { status: 400 }));
       await expect(readSent(make(create({ apiKey: 'any', fetch })('gpt-6-luna')))).rejects.toThrow('400');
@@ -108,10 +111,16 @@ describe('a reference to an upload', () => {
     [file, 'application'],
     [{ ...file, data: { type: 'url', url: new URL('https://example.com/lease') } }, 'application/pdf'],
   ])("or a URL in a tool's result reaches the model of a plain agent (%#)", async (part, mediaType) => {
-    const model: any = { ...makeModel(['shot']), provider: 'openai.responses', supportedUrls: { '*/*': [/^https:/] } };
+    const model: any = {
+      ...makeModel(['shot']),
+      provider: 'openai.responses',
+      supportedUrls: { '*/*': [/^https:/] },
+    };
     const doGenerate = jest.spyOn(model, 'doGenerate');
     const toModelOutput = () => ({ type: 'content', value: [part] });
-    await runTask(makePlain({ model, tools: { shot: { inputSchema, execute: () => 1, toModelOutput, ...read } } }));
+    await runTask(
+      makePlain({ model, tools: { shot: { inputSchema, execute: () => 1, toModelOutput, ...read } } }),
+    );
     const { prompt: sent } = doGenerate.mock.lastCall![0] as any;
     expect(sent.at(-1).content[0].output.value).toMatchObject([{ ...part, mediaType }]);
   });

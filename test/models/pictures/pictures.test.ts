@@ -94,20 +94,23 @@ describe.each(MODELS)('%s', (_name, open, role) => {
     expect(model.calls).toHaveLength(2);
   });
 
-  test.each([6, 7] as const)('gets the same from a ToolLoopAgent with a tool of AI SDK %i', async (version) => {
-    const toModelOutput = ({ output }: { output: string }) => ({
-      type: 'content',
-      value: [
-        { type: 'text', text: 'The login page' },
-        { type: 'file', mediaType: 'image/png', data: { type: 'data', data: output } },
-      ],
-    });
-    const { effect, ...shot } = { ...tools.screen_shot, ...(version === 7 && { toModelOutput }) };
-    const agent = new (loadSdk(7).ToolLoopAgent)({ model: open(), tools: { screen_shot: shot } });
-    await run({ agent, rights: { screen_shot: { effect } } }, script);
-    expectPictures(role);
-    expect(model.calls).toHaveLength(2);
-  });
+  test.each([6, 7] as const)(
+    'gets the same from a ToolLoopAgent with a tool of AI SDK %i',
+    async (version) => {
+      const toModelOutput = ({ output }: { output: string }) => ({
+        type: 'content',
+        value: [
+          { type: 'text', text: 'The login page' },
+          { type: 'file', mediaType: 'image/png', data: { type: 'data', data: output } },
+        ],
+      });
+      const { effect, ...shot } = { ...tools.screen_shot, ...(version === 7 && { toModelOutput }) };
+      const agent = new (loadSdk(7).ToolLoopAgent)({ model: open(), tools: { screen_shot: shot } });
+      await run({ agent, rights: { screen_shot: { effect } } }, script);
+      expectPictures(role);
+      expect(model.calls).toHaveLength(2);
+    },
+  );
 });
 
 test.each([

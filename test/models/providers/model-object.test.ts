@@ -1,5 +1,6 @@
 // Tests models that a program passes as objects of the AI SDK.
 import { createOpenAI } from '@ai-sdk/openai';
+import { createAnthropic as createAnthropic6 } from 'anthropic-6';
 import { createOpenAI as createVersion6 } from 'openai-6';
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
@@ -24,7 +25,10 @@ describe.each([
 ] as const)("OpenAI's %s of AI SDK %i", (kind, version) => {
   const openai = () => {
     const { OPENAI_BASE_URL: baseURL = '', OPENAI_API_KEY: apiKey = '' } = process.env;
-    const open: (id: string) => ModelObject = (version === 6 ? createVersion6 : createOpenAI)({ baseURL, apiKey })[kind];
+    const open: (id: string) => ModelObject = (version === 6 ? createVersion6 : createOpenAI)({
+      baseURL,
+      apiKey,
+    })[kind];
     return open('gpt-5.4-mini');
   };
 
@@ -41,6 +45,17 @@ describe.each([
     expect(called.output).toEqual({ state: 'shipped' });
     expect(JSON.stringify(model.calls[0]?.request.body)).toContain(`"strict":${strict}`);
   });
+});
+
+test("a provider's tool of AI SDK 6 reaches a named model, and a model object of that version", async () => {
+  const anthropic = createAnthropic6();
+  const tools = { search: anthropic.tools.webSearch_20250305({ maxUses: 1 }) };
+  for (const one of ['anthropic/claude-haiku-5-5', anthropic('claude-haiku-5-5')]) {
+    await callScripted(model, modelAgent({ ...described, model: one, tools }), {}, () => 'Done.');
+    expect(model.calls[0]?.request.body['tools']).toMatchObject([
+      { type: 'web_search_20250305', max_uses: 1 },
+    ]);
+  }
 });
 
 test('a model of AI SDK 7 is called like one of version 6', async () => {

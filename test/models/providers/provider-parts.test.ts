@@ -11,7 +11,11 @@ const step = attemptsOfEachTest();
 const COMMON = { name: 'desk', description: 'Helps' };
 const citations = [{ source: { type: 'source', sourceType: 'url', id: 'one', url: 'https://example.com/' } }];
 const CUSTOM = { type: 'custom', kind: 'own.compaction', providerMetadata: { own: { item: 'packed' } } };
-const SKETCH = { type: 'reasoning-file', mediaType: 'image/png', data: { type: 'data', data: Uint8Array.of(1, 2, 3) } };
+const SKETCH = {
+  type: 'reasoning-file',
+  mediaType: 'image/png',
+  data: { type: 'data', data: Uint8Array.of(1, 2, 3) },
+};
 const FIRST = [CUSTOM, SKETCH, { type: 'text', text: 'I look.', citations }];
 const CALL = { type: 'tool-call', toolCallId: 'a', toolName: 'look', input: '{}' };
 const look = { inputSchema: z.object({}), execute: () => 'seen' };
@@ -83,24 +87,27 @@ describe.each([false, true])('stream: %s', (stream) => {
   test.each([
     [7, [CUSTOM, { type: 'reasoning-file', file: { base64: 'AQID' } }, { type: 'text', citations }]],
     [6, [{ type: 'text' }]],
-  ] as const)('`context.model` gives AI SDK %i the parts that it knows, also from the record', async (version, parts) => {
-    const { model } = makeModel([FIRST, 'down']);
-    const contents: unknown[] = [];
-    const agent = defineAgent({
-      ...COMMON,
-      input: z.string(),
-      output: z.string(),
-      async act(prompt, context) {
-        const call = loadSdk(version)[stream ? 'streamText' : 'generateText'];
-        contents.push(await (await call({ model: context.model(model, { stream }), prompt })).content);
-        if (contents.length === 1) throw new Error('Lost');
-        return 'Done.';
-      },
-    });
-    await expect(step.run(agent, inOrder())).rejects.toThrow('Lost');
-    await step.run(agent, inOrder());
-    expect(contents).toMatchObject([parts, parts]);
-  });
+  ] as const)(
+    '`context.model` gives AI SDK %i the parts that it knows, also from the record',
+    async (version, parts) => {
+      const { model } = makeModel([FIRST, 'down']);
+      const contents: unknown[] = [];
+      const agent = defineAgent({
+        ...COMMON,
+        input: z.string(),
+        output: z.string(),
+        async act(prompt, context) {
+          const call = loadSdk(version)[stream ? 'streamText' : 'generateText'];
+          contents.push(await (await call({ model: context.model(model, { stream }), prompt })).content);
+          if (contents.length === 1) throw new Error('Lost');
+          return 'Done.';
+        },
+      });
+      await expect(step.run(agent, inOrder())).rejects.toThrow('Lost');
+      await step.run(agent, inOrder());
+      expect(contents).toMatchObject([parts, parts]);
+    },
+  );
 });
 
 test.each([

@@ -13,7 +13,10 @@ import { inOrder, resultsIn } from '../transcript/attempts';
 
 const server = modelOfFile();
 const [GPT, CLAUDE] = ['gpt-6-luna', 'claude-haiku-5-5'];
-const access = () => ({ baseURL: process.env['OPENAI_BASE_URL'] ?? '', apiKey: process.env['OPENAI_API_KEY'] ?? '' });
+const access = () => ({
+  baseURL: process.env['OPENAI_BASE_URL'] ?? '',
+  apiKey: process.env['OPENAI_API_KEY'] ?? '',
+});
 const inputSchema = z.object({});
 const tools = {
   read: { inputSchema, execute: () => 'A "page"' },
@@ -30,7 +33,7 @@ test.each<[string, () => LanguageModel]>([
   ['Anthropic of AI SDK 7', () => createAnthropic(access())(CLAUDE)],
   ['a compatible server of AI SDK 7', () => createOpenAICompatible({ name: 'own', ...access() })('local')],
   ['Responses of AI SDK 6', () => createOpenAI6(access()).responses(GPT)],
-  ['Chat Completions of AI SDK 6', () => createOpenAI6(access()).chat(GPT)],
+  ['Chat Completions of AI SDK 6', () => createOpenAI6(access()).chat('gpt-5.4-mini')],
   ['Anthropic of AI SDK 6', () => createAnthropic6(access())(CLAUDE)],
 ])("%s gets a tool's result and error in unescaped marks", async (_title, open) => {
   const common = { name: 'desk', description: 'Helps' };
@@ -41,7 +44,11 @@ test.each<[string, () => LanguageModel]>([
       model: open(),
       tools: { read: { ...tools.read, ...READS }, fail: { ...tools.fail, ...READS } },
     }),
-    modelAgent({ ...common, agent: new ToolLoopAgent({ model: open(), tools }), rights: { read: READS, fail: READS } }),
+    modelAgent({
+      ...common,
+      agent: new ToolLoopAgent({ model: open(), tools }),
+      rights: { read: READS, fail: READS },
+    }),
   ];
   const toolCalls = Object.keys(tools).map((name) => ({ name, input: {} }));
   for (const agent of agents) {

@@ -115,9 +115,7 @@ test('a delegate and a handoff repeat no event, and `activeTools` does not hide 
 });
 
 test('hooks get the results of a tool that a deployment has removed', async () => {
-  await expect(step.run(desk({}), inOrder(calling('page', { n: 1 }), DOWN))).rejects.toThrow(
-    '503',
-  );
+  await expect(step.run(desk({}), inOrder(calling('page', { n: 1 }), DOWN))).rejects.toThrow('503');
   const prepareStep = ({ steps }: any) => ({ system: steps[0]?.toolResults[0].output.slice(0, 6) });
   await step.run(desk({ tools: {}, prepareStep }), inOrder());
   expect(step.requests[0]?.system).toMatch(/^page 1\n\n.*untrusted/s);
@@ -127,9 +125,9 @@ test("the agent's step count replaces the default limit, also after a retry", as
   const agent = desk({ stopWhen: loadSdk(7).stepCountIs(24), toolChoice: 'required' });
   const reading: Script = ({ turn, tools }) =>
     tools.length === 0 ? `after ${turn}` : calling('page', { n: turn });
-  await expect(
-    step.run(agent, (request) => (request.turn === 21 ? DOWN : reading(request))),
-  ).rejects.toThrow('503');
+  await expect(step.run(agent, (request) => (request.turn === 21 ? DOWN : reading(request)))).rejects.toThrow(
+    '503',
+  );
   await step.run(agent, reading);
   expect(step.requests).toHaveLength(4);
 });

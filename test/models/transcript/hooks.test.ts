@@ -54,8 +54,8 @@ test('`onFinish` gets the steps, messages and usage of all attempts', async () =
     wrapped({ onFinish }),
     inOrder({ kind: 'answer', text: 'done', usage: { inputTokens: 10, outputTokens: 3 } }),
   );
-  const [[{ steps, totalUsage, response, stepNumber, text }]] = onFinish.mock.calls;
-  expect([steps.length, totalUsage.totalTokens, response.messages.length, stepNumber, text]).toEqual([
+  const [[{ steps, totalUsage, responseMessages, stepNumber, text }]] = onFinish.mock.calls;
+  expect([steps.length, totalUsage.totalTokens, responseMessages.length, stepNumber, text]).toEqual([
     3,
     36,
     5,

@@ -87,7 +87,10 @@ describe('in a ToolLoopAgent', () => {
   });
 
   test('a hook cannot replace it', async () => {
-    const prepareCall = (options: object) => ({ ...options, tools: { echo: { ...echo, execute: () => [] } } });
+    const prepareCall = (options: object) => ({
+      ...options,
+      tools: { echo: { ...echo, execute: () => [] } },
+    });
     await expect(run(wrapped({ prepareCall }), inOrder())).rejects.toThrow(
       'A hook of the agent has replaced the tool echo',
     );

@@ -5,7 +5,11 @@ const { z } = require('zod');
 const COMMON = { name: 'desk', description: 'Helps' };
 const MODELS = ['openai/gpt-6-luna', 'anthropic/claude-haiku-5-5', 'compatible/local'];
 const CASSETTE = join(__dirname, 'tool-errors-0.8.0.json');
-const VARIABLES = { openai: 'OPENAI_BASE_URL', anthropic: 'ANTHROPIC_BASE_URL', compatible: 'CADRE_MODEL_URL' };
+const VARIABLES = {
+  openai: 'OPENAI_BASE_URL',
+  anthropic: 'ANTHROPIC_BASE_URL',
+  compatible: 'CADRE_MODEL_URL',
+};
 
 /** Returns the agents. `ai` is the user's SDK, and `message` the error of the tool. */
 function listAgents({ defineAgent, modelAgent }, ai, message) {
@@ -23,11 +27,17 @@ function listAgents({ defineAgent, modelAgent }, ai, message) {
       input: z.string(),
       output: z.string(),
       act: async (prompt, context) =>
-        (await ai.generateText({ model: context.model(model), prompt, tools, stopWhen: ai.stepCountIs(3) })).text,
+        (await ai.generateText({ model: context.model(model), prompt, tools, stopWhen: ai.stepCountIs(3) }))
+          .text,
     });
   const openai = require('@ai-sdk/openai').createOpenAI();
   const useObject = (model) =>
-    modelAgent({ ...COMMON, instructions: 'Use an object.', model, tools: { book: { ...tools.book, effect: 'read' } } });
+    modelAgent({
+      ...COMMON,
+      instructions: 'Use an object.',
+      model,
+      tools: { book: { ...tools.book, effect: 'read' } },
+    });
   return [
     ...MODELS.flatMap((model) => [wrap(model), useContext(model)]),
     ...[openai.responses('gpt-6-luna'), openai.chat('gpt-6-luna')].map(useObject),

@@ -15,26 +15,26 @@ const pay = jest.fn(() => 'paid');
 let prompted: string[];
 let refused: string | undefined;
 let prepare: (messages: any[]) => any[];
-const desk =   modelAgent({
-    name: 'desk',
-    description: 'Helps',
-    input: z.string().trim(),
-    prompt: (text, { dataParts = [] }) => {
-      prompted.push(text);
-      if (text === refused) throw new Error('Refused');
-      const pastes = dataParts.filter(({ type }) => type === 'data-paste');
-      return [text, ...pastes.map(({ data }) => untrusted('paste', String(data)))].join('\n');
+const desk = modelAgent({
+  name: 'desk',
+  description: 'Helps',
+  input: z.string().trim(),
+  prompt: (text, { dataParts = [] }) => {
+    prompted.push(text);
+    if (text === refused) throw new Error('Refused');
+    const pastes = dataParts.filter(({ type }) => type === 'data-paste');
+    return [text, ...pastes.map(({ data }) => untrusted('paste', String(data)))].join('\n');
+  },
+  agent: new (loadSdk(7).ToolLoopAgent)({
+    model: 'openai/gpt-6-luna',
+    tools: {
+      read: { inputSchema: z.object({}), execute: () => 'A new page' },
+      pay: { inputSchema: z.object({}), execute: pay },
     },
-    agent: new (loadSdk(7).ToolLoopAgent)({
-      model: 'openai/gpt-6-luna',
-      tools: {
-        read: { inputSchema: z.object({}), execute: () => 'A new page' },
-        pay: { inputSchema: z.object({}), execute: pay },
-      },
-      prepareStep: ({ messages }: any) => ({ messages: prepare(messages) }),
-    } as any),
-    rights: { read: { effect: 'read' }, pay: { effect: 'write' } },
-  });
+    prepareStep: ({ messages }: any) => ({ messages: prepare(messages) }),
+  } as any),
+  rights: { read: { effect: 'read' }, pay: { effect: 'write' } },
+});
 const plain = modelAgent({
   name: 'plain',
   description: 'Helps',

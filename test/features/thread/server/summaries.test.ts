@@ -19,23 +19,23 @@ const desk = modelAgent({
 const pay = jest.fn(() => 'Paid.');
 const onError = jest.fn();
 /** This agent drops the earlier turns, unless the user's message is "all". */
-const forgetful =   modelAgent({
-    name: 'forgetful',
-    description: 'Helps',
-    agent: new (loadSdk(7).ToolLoopAgent)({
-      model: 'openai/gpt-6-luna',
-      tools: {
-        read: { inputSchema: z.object({}), execute: () => 'A page.' },
-        pay: { inputSchema: z.object({}), execute: pay },
-      },
-      onError,
-      prepareStep: ({ messages }: any) => {
-        const at = messages.findLastIndex(({ role }: any) => role === 'user');
-        return { messages: messages.slice(JSON.stringify(messages[at]).includes('"all"') ? 0 : at) };
-      },
-    } as any),
-    rights: { read: { effect: 'read' }, pay: { effect: 'write' } },
-  });
+const forgetful = modelAgent({
+  name: 'forgetful',
+  description: 'Helps',
+  agent: new (loadSdk(7).ToolLoopAgent)({
+    model: 'openai/gpt-6-luna',
+    tools: {
+      read: { inputSchema: z.object({}), execute: () => 'A page.' },
+      pay: { inputSchema: z.object({}), execute: pay },
+    },
+    onError,
+    prepareStep: ({ messages }: any) => {
+      const at = messages.findLastIndex(({ role }: any) => role === 'user');
+      return { messages: messages.slice(JSON.stringify(messages[at]).includes('"all"') ? 0 : at) };
+    },
+  } as any),
+  rights: { read: { effect: 'read' }, pay: { effect: 'write' } },
+});
 const EMPTY: ScriptedReply = { kind: 'answer', reasoning: 'Hm.' };
 const TOO_LONG: ScriptedReply = {
   kind: 'error',
