@@ -6,7 +6,7 @@ import { wrapLanguageModel } from 'ai';
 import { createOpenAI as createVersion6 } from 'openai-6';
 import type { Call } from '../../src/activities/calls/call';
 import { isUnpaid, outcomeOf } from '../../src/core/errors/outcome';
-import { openModelObject } from '../../src/models/providers/model-object';
+import { type ModelObject, openModelObject } from '../../src/models/providers/model-object';
 import { openModel } from '../../src/models/providers/providers';
 import type { ScriptedReply } from '../../src/testing';
 import { callThrough } from './observed-call';
@@ -132,7 +132,7 @@ test('a model object with private members is used as it is', async () => {
     readonly modelId = 'any';
     readonly supportedUrls = {};
     readonly config = { fetch };
-    readonly #inner = createVersion6(settings()).chat('any');
+    readonly #inner: ModelObject = createVersion6(settings()).chat('any');
     doGenerate(options: Parameters<LanguageModelV3['doGenerate']>[0]) {
       return this.#inner.doGenerate(options);
     }

@@ -69,8 +69,7 @@ test('the chosen model answers and is priced, with merged options', async () => 
 
 describe.each([
   ['tools', (settings: PreparedSettings) => own({ model: GPT, ...settings })],
-  ['AI SDK 6', (settings: PreparedSettings) => wrapped(6, settings)],
-  ['AI SDK 7', (settings: PreparedSettings) => wrapped(7, settings)],
+  ['a ToolLoopAgent', (settings: PreparedSettings) => wrapped(settings)],
 ])('an agent with %s', (_kind, make) => {
   test('falls back within the chosen list', async () => {
     const { output } = await run(make({ model: [CLAUDE, 'openai/gpt-6-sol'] }), ({ model: asked }) =>

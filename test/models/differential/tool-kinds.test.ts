@@ -178,9 +178,10 @@ describe.each(KINDS)('a tool of the kind "%s"', (kind) => {
   const rows = Object.entries({ ...ROWS, ...(kind !== 'delegate' && CONTEXT_ROWS) });
   const isRefused = ([, { refusedFor = [] }]: [string, Row]): boolean => refusedFor.includes(kind);
 
-  test.each(rows.filter((row) => !isRefused(row)))('follows %s', (_name, { settings, check }) =>
-    check((work, more) => runKind(kind, { ...settings, ...more }, work)),
-  );
+  test.each(rows.filter((row) => !isRefused(row)))('follows %s', async (_name, { settings, check }) => {
+    expect.hasAssertions();
+    await check((work, more) => runKind(kind, { ...settings, ...more }, work));
+  });
 
   for (const [name, { settings }] of rows.filter(isRefused))
     test(`refuses ${name} before it runs`, async () => {

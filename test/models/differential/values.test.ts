@@ -121,7 +121,7 @@ describe('a reference to an upload', () => {
     await runTask(
       makePlain({ model, tools: { shot: { inputSchema, execute: () => 1, toModelOutput, ...read } } }),
     );
-    const { prompt: sent } = doGenerate.mock.lastCall![0] as any;
+    const { prompt: sent } = (doGenerate.mock.lastCall as any)[0];
     expect(sent.at(-1).content[0].output.value).toMatchObject([{ ...part, mediaType }]);
   });
 });

@@ -98,7 +98,7 @@ describe.each([false, true])('stream: %s', (stream) => {
         output: z.string(),
         async act(prompt, context) {
           const call = loadSdk(version)[stream ? 'streamText' : 'generateText'];
-          contents.push(await (await call({ model: context.model(model, { stream }), prompt })).content);
+          contents.push(await (await call({ model: context.model(model), prompt })).content);
           if (contents.length === 1) throw new Error('Lost');
           return 'Done.';
         },
