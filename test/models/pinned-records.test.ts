@@ -184,6 +184,14 @@ function maskVarying(text: string): string {
   return [...VARYING, ...keys].reduce<string>((masked, pattern) => masked.replaceAll(pattern, '*'), text);
 }
 
+/** The Responses API takes an answer as a string or as a list of parts. The provider's package chooses the form. */
+function toLongForm(item: { readonly role?: string; readonly content?: unknown }): object {
+  const { role, content: text } = item;
+  return role === 'assistant' && typeof text === 'string'
+    ? { ...item, content: [{ type: 'output_text', text }] }
+    : item;
+}
+
 /** Prints a request without the fields and the list items that the previous request has at the same position. */
 function formatRequest(body: Body, index: number, all: readonly Body[]): string {
   const listLines = (one: Body = {}): string[] =>
@@ -191,7 +199,7 @@ function formatRequest(body: Body, index: number, all: readonly Body[]): string 
       Array.isArray(value)
         ? [
             `${field}.length ${value.length}`,
-            ...value.map((item, at) => `${field}[${at}] ${JSON.stringify(item)}`),
+            ...value.map((item, at) => `${field}[${at}] ${JSON.stringify(toLongForm(item))}`),
           ]
         : [`${field} ${JSON.stringify(value)}`],
     );

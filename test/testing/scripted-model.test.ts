@@ -1,7 +1,15 @@
 // Calls the scripted model with the providers of the AI SDK, without a Temporal server.
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
-import { type APICallError, type LanguageModel, Output, generateText, stepCountIs, streamText, tool } from 'ai';
+import {
+  type APICallError,
+  type LanguageModel,
+  Output,
+  generateText,
+  stepCountIs,
+  streamText,
+  tool,
+} from 'ai';
 import { z } from 'zod';
 import {
   type Script,

@@ -5,6 +5,8 @@ import { parseRowId } from '../../core/task/rows';
 import type { RequestSettings, TranscriptFields } from '../../storage/transcript/entries';
 import { hashJson } from '../../util/hash-json';
 
+type Tool = NonNullable<LanguageModelV3CallOptions['tools']>[number];
+
 const MAXIMUM_BYTES = 32 * 1024;
 /** The records of a row share the limited journal of its range. */
 const ROW_MAXIMUM_BYTES = 2048;
@@ -36,7 +38,14 @@ function readSettings({
   abortSignal: _signal,
   ...settings
 }: LanguageModelV3CallOptions): RequestSettings {
-  return settings;
+  return settings.tools === undefined ? settings : { ...settings, tools: settings.tools.map(sortFields) };
+}
+
+/** The order of a tool's fields in a record does not depend on the version of the AI SDK. */
+function sortFields(tool: Tool): Tool {
+  if (tool.type !== 'function' || tool.description === undefined) return tool;
+  const { type, name, description, ...rest } = tool;
+  return { type, name, description, ...rest };
 }
 
 /** Options of providers can hold credentials. Short words, such as `high` or `enabled`, are taken to be none. */
