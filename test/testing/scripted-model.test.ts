@@ -1,7 +1,15 @@
 // Calls the scripted model with the providers of the AI SDK, without a Temporal server.
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
-import { APICallError, type LanguageModel, Output, generateText, stepCountIs, streamText, tool } from 'ai';
+import {
+  type APICallError,
+  type LanguageModel,
+  Output,
+  generateText,
+  stepCountIs,
+  streamText,
+  tool,
+} from 'ai';
 import { z } from 'zod';
 import {
   type Script,
@@ -218,7 +226,7 @@ describe.each(['openai', 'anthropic'] as const)('over the format of %s', (format
     ['ends the body too early', { kind: 'answer', text: 'whole', cut: { after: 20, how: 'end' } }],
     ['answers with text that is not JSON', { kind: 'raw', body: '{"choices": [' }],
   ] as const)('%s', async (_title, reply) => {
-    await expect(asked(reply, format)).rejects.toBeInstanceOf(APICallError);
+    await expect(asked(reply, format)).rejects.toMatchObject({ name: 'AI_APICallError' });
   });
 
   test('can interrupt a stream at a given point', async () => {
