@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: "a cancelled step does not block its worker's budget",
+    file: 'src/workers/extensions/extend-connection.ts',
+    text: 'isolateSignals(connection)',
+    replacement: 'connection',
+    test: {
+      file: 'test/server/worker-signals.test.ts',
+      title: 'a worker %s charges its budget after a cancelled step',
+    },
+  },
+  {
     title: 'a retried evaluation stays read-only',
     file: 'src/features/batch/client/retry-batch.ts',
     text: 'readOnly: input.readOnly',

@@ -69,7 +69,7 @@ function resolveRules<Input, Output>(
   { agent, replaced }: PartSetup<Input, Output>,
   { declaredNames, inactiveServers }: AgentTools,
 ): { readonly rules: CallRules; readonly names: string[] } {
-  const { definition, delegates, rules: own = new Map() } = agent;
+  const { definition, delegates, rules: own } = agent;
   // A hook may add the tools that only `rights` names.
   const rights = 'agent' in definition ? definition.rights : undefined;
   const inherited = replaced.flatMap((one) => one.rules ?? []);
