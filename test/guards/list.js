@@ -204,8 +204,8 @@ const MONEY = [
   {
     title: 'pictures: a call that 0.6.0 has recorded keeps its key',
     file: 'src/models/call/price-call.ts',
-    text: '(omitConvertedOutput(params))',
-    replacement: '(omitConvertedOutput({ ...params, prompt }))',
+    text: 'request: identify(params),',
+    replacement: 'request: identify({ ...params, prompt }),',
     test: {
       file: 'test/models/pictures/pictures.test.ts',
       title: 'are reserved for %s as it gets them, and keep the key of their call',
@@ -219,10 +219,24 @@ const MONEY = [
     test: { file: 'test/models/pictures/pictures.test.ts', title: 'a large screenshot causes no summary' },
   },
   {
+    title: 'a call that was recorded under AI SDK 6 is found under 7',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: 'key = this.findEarlierKey(key, call) ?? key;',
+    replacement: '',
+    test: { file: 'test/released/calls/continue.test.ts', title: 'repeats no recorded call: %s' },
+  },
+  {
+    title: 'a worker refuses a model agent of another release',
+    file: 'src/assembly/cadre-worker.ts',
+    text: 'refuseOtherReleases(wholeTeam(given.agents));',
+    replacement: '',
+    test: { file: 'test/workers/agent-release.test.ts', title: 'a worker refuses a model agent of %s' },
+  },
+  {
     title: 'schemas: a converted output keeps the key of its call',
     file: 'src/models/call/price-call.ts',
-    text: 'omitConvertedOutput(params)',
-    replacement: '(void omitConvertedOutput, params)',
+    text: 'omitConvertedOutput(request)',
+    replacement: '(void omitConvertedOutput, request)',
     test: {
       file: 'test/models/output/model-schema.test.ts',
       title: 'generate does not pay again for an answer that was recorded without the schema',

@@ -9,4 +9,8 @@ export interface ManualBreak {
 }
 
 /** Empty this list when `LAST_RELEASE` changes. */
-export const MANUAL_BREAKS: readonly ManualBreak[] = [];
+export const MANUAL_BREAKS: readonly ManualBreak[] = [
+  { check: 'runs', at: 'docs/guides/testing.md:199: $ npx jest', changelog: 'Jest needs a line in' },
+  { check: 'runs', at: 'docs/guides/testing.md:324: $ npx jest returns', changelog: 'Jest needs a line in' },
+  { check: 'runs', at: 'docs/guides/five-patterns.md:413: $ npx jest', changelog: 'Jest needs a line in' },
+];
