@@ -1,9 +1,15 @@
 const { realpathSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { endWithParent } = require('./scripts/end-with-parent');
+const { toPattern } = require('./scripts/test-runner/suites');
 
-const LONG = process.env.CADRE_TEST_LONG === '1';
-const REAL = process.env.CADRE_TEST_REAL === '1';
+/** Slow suites exist only for their commands. `real` can cost money, so no pattern of another command may select it. */
+const SUITES = [
+  'main',
+  'system',
+  ...(process.env.CADRE_TEST_LONG === '1' ? ['shipped', 'long', 'stack'] : []),
+  ...(process.env.CADRE_TEST_REAL === '1' ? ['real'] : []),
+];
 
 endWithParent();
 
@@ -13,26 +19,9 @@ process.env.AWS_EC2_METADATA_DISABLED = 'true';
 // Tests compare paths, and the temporary folder of macOS is behind a symbolic link.
 process.env.TMPDIR = realpathSync(tmpdir());
 
-module.exports = {
+const shared = {
   testEnvironment: '<rootDir>/test/support/jest/environment.ts',
   runtime: '<rootDir>/test/support/jest/runtime.js',
-  testMatch: ['<rootDir>/test/**/*.test.ts'],
-  testPathIgnorePatterns: [
-    '/node_modules/',
-    // Files that only `npm run test:long` runs.
-    ...(LONG ? [] : ['\\.long\\.test\\.ts$']),
-    // These tests can cost money, so only `npm run test:real` runs them, whatever pattern another command gets.
-    ...(REAL ? [] : ['<rootDir>/test/real/']),
-  ],
-  testSequencer: '<rootDir>/scripts/test-runner/order.js',
-  // Only ends tests that hang. No test may depend on the speed of the machine.
-  testTimeout: 120_000,
-  // A file runs several servers and processes. With three files on two cores, leases and heartbeats expire.
-  maxWorkers: 2,
-  // Jest keeps memory of earlier files, and collecting garbage then takes longer than a new worker.
-  workerIdleMemoryLimit: '1500MB',
-  // Limits `test.concurrent` in one file. Such tests mostly wait.
-  maxConcurrency: 8,
   setupFilesAfterEnv: ['<rootDir>/test/support/close-worker-threads.ts'],
   transform: {
     '^.+\\.ts$': [
@@ -44,4 +33,17 @@ module.exports = {
       },
     ],
   },
+};
+
+module.exports = {
+  projects: SUITES.map((suite) => ({ ...shared, displayName: suite, testRegex: toPattern(suite).source })),
+  testSequencer: '<rootDir>/scripts/test-runner/order.js',
+  // Only ends tests that hang. No test may depend on the speed of the machine.
+  testTimeout: 120_000,
+  // A file runs several servers and processes. With three files on two cores, leases and heartbeats expire.
+  maxWorkers: 2,
+  // Jest keeps memory of earlier files, and collecting garbage then takes longer than a new worker.
+  workerIdleMemoryLimit: '1500MB',
+  // Limits `test.concurrent` in one file. Such tests mostly wait.
+  maxConcurrency: 8,
 };

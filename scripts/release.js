@@ -49,7 +49,7 @@ async function runMissingTests(version, minutes) {
       recordPasses(version, results);
       recordTimes(results);
     };
-    run = await runTests({ files, signal, onResults: record });
+    run = await runTests({ suite: 'long', files, signal, onResults: record });
     record(run.results);
     say(`Commit ${PASSES_FILE} to keep the passes.`);
   }

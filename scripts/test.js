@@ -12,7 +12,6 @@ const { recordTimes } = require('./test-runner/long-times');
 const { parseOptions } = require('./test-runner/options');
 const { runSuite } = require('./test-runner/run-suite');
 const { answerWithJest, runTests } = require('./test-runner/run-tests');
-const { listSuite } = require('./test-runner/suites');
 
 const LEFT_OUT_OF_LONG = [
   'the simulation with 100,000 schedules (npm run test:simulation)',
@@ -47,12 +46,12 @@ async function main(args) {
   if (options.soaks) process.env.CADRE_TEST_SOAK = '1';
   if (options.runsTrip) process.env.CADRE_TEST_TRIP = '1';
   if (jestArgs.some((arg) => /^--(help|version|listTests|showConfig|clearCache)$/.test(arg)))
-    return answerWithJest(jestArgs, selectFiles(options));
+    return answerWithJest(jestArgs, selectSuite(options));
   const isWhole = jestArgs.length === 0;
   const nodeFlags = NODE_FLAGS[suite];
   const { code, results } = isWhole
     ? await runSuite(suite, { ...options, nodeFlags })
-    : await runTests({ jestArgs, files: selectFiles(options), nodeFlags });
+    : await runTests({ jestArgs, suite: selectSuite(options), nodeFlags });
   if (isWhole && suite === 'long' && !options.soaks) recordTimes(results);
   if (isWhole) for (const line of LEFT_OUT[suite]) say(`Left out: ${line}`);
   const [passed, failed, skipped] = ['passed', 'failed', 'skipped'].map((count) =>
@@ -63,12 +62,12 @@ async function main(args) {
 }
 
 /**
- * Returns the files among which Jest chooses, or undefined for all. Arguments narrow `--system` and `--shipped`, and replace
+ * Returns the suite in which Jest chooses, or undefined for all. Arguments narrow `--system` and `--shipped`, and replace
  * the other suites.
  */
-function selectFiles({ suite, jestArgs }) {
+function selectSuite({ suite, jestArgs }) {
   const isNarrowed = suite === 'system' || suite === 'shipped';
-  return isNarrowed || jestArgs.every((arg) => arg === '--listTests') ? listSuite(suite) : undefined;
+  return isNarrowed || jestArgs.every((arg) => arg === '--listTests') ? suite : undefined;
 }
 
 endWithParent();

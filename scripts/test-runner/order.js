@@ -11,7 +11,7 @@ const FIRST = [
   // Pinned texts and expectations, which are the most likely to be outdated.
   /\/test\/(api|docs|released)\/.*\.test\.ts$/,
   // Slow files. Without timings of an earlier run, Jest starts small files last, and one core is then idle while a slow one ends.
-  /\/(guarantees\/(cells|crashes|stalls)|simulation\/[\w-]+|smoke\/guarantees|replay\/replay|lives\/lives)\.test\.ts$/,
+  /\/(guarantees\/(cells|crashes|stalls)|simulation\/[\w-]+|smoke\/guarantees|replay\/replay|lives\/lives)(\.system)?\.test\.ts$/,
 ];
 
 /** Long files come last, the cheapest first, so that a run with a time limit finishes most of them. */

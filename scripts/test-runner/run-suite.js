@@ -33,7 +33,7 @@ async function runSuite(suite, { minutes, keepsPasses, restarts, nodeFlags }) {
   const run =
     open.length === 0
       ? { code: 0, results: [] }
-      : await runTests({ files: open, resultsFile: store.results, signal, nodeFlags });
+      : await runTests({ suite, files: open, resultsFile: store.results, signal, nodeFlags });
   const after = readProgress(files, store, opened);
   reportSlowest(run.results);
   if (signal?.aborted) {

@@ -18,11 +18,11 @@ const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
 const LOGS = path.join(ROOT, '.cache', 'test-logs');
 
 /**
- * Runs the tests that `files` and `jestArgs` select. Without `jestArgs`, it shows only the output of failing files.
+ * Runs the tests that `suite`, `files` and `jestArgs` select. Without `jestArgs`, it shows only the output of failing files.
  * `resultsFile` gets a line for each file that ends. Jest is stopped when `signal` aborts.
  * `onResults` gets the results so far, within a second after a file has ended.
  */
-async function runTests({ files, jestArgs = [], nodeFlags, resultsFile, signal, onResults }) {
+async function runTests({ suite, files, jestArgs = [], nodeFlags, resultsFile, signal, onResults }) {
   checkBrowser();
   checkBubblewrap();
   checkPostgres();
@@ -42,6 +42,7 @@ async function runTests({ files, jestArgs = [], nodeFlags, resultsFile, signal, 
     if (onResults) watchFile(file, { interval: 500 }, () => onResults(readResults(file).slice(before)));
     const { code, isStopped } = await runJest([...jestArgs, ...reporters], {
       folder,
+      suite,
       files,
       variables,
       signal,
@@ -54,8 +55,8 @@ async function runTests({ files, jestArgs = [], nodeFlags, resultsFile, signal, 
 }
 
 /** Runs Jest with an option such as `--listTests`, which needs no servers. Resolves to its exit code. */
-async function answerWithJest(jestArgs, files) {
-  return (await inTemporaryFolder((folder) => runJest(jestArgs, { folder, files }))).code;
+async function answerWithJest(jestArgs, suite) {
+  return (await inTemporaryFolder((folder) => runJest(jestArgs, { folder, suite }))).code;
 }
 
 /** Returns the lines that `results-reporter.js` has written. A line that a kill has cut off does not count. */
@@ -65,11 +66,13 @@ function readResults(file) {
 }
 
 /** Resolves to Jest's exit code, or 1 if a signal ended Jest. `isStopped`: true after Ctrl-C or an abort. */
-function runJest(args, { folder, files, variables, signal, nodeFlags = [] }) {
+function runJest(args, { folder, suite, files, variables, signal, nodeFlags = [] }) {
   const list = path.join(folder, 'files.json');
   writeFileSync(list, JSON.stringify(files?.map((file) => path.join(ROOT, file)) ?? []));
   const filter = files === undefined ? [] : [`--filter=${path.join(__dirname, 'filter.js')}`];
-  const child = spawn(process.execPath, [...nodeFlags, JEST, ...filter, ...args], {
+  // Jest names the project, which must stay off standard output. `--selectProjects` takes all values after it.
+  const project = suite === undefined ? [] : ['--useStderr', '--selectProjects', suite];
+  const child = spawn(process.execPath, [...nodeFlags, JEST, ...filter, ...args, ...project], {
     cwd: ROOT,
     env: { ...process.env, ...variables, CADRE_TEST_FILES: list },
     stdio: 'inherit',

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { pickPort } from '../../src/workers/local-server';
 import { type Script, ScriptedModel } from '../../src/testing/scripted-model';
-import { png } from '../files/samples';
+import { png } from '../models/file-names/samples';
 import { browserTest, useBrowser } from '../support/browser';
 import { Cli, type CliProcess, ROOT, until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';

@@ -1,7 +1,7 @@
 import { PAGES } from './pages';
 import { hasPrograms, runPrograms } from './programs';
 
-// programs.test.ts runs Getting started.
+// programs.system.test.ts runs Getting started.
 test.each(PAGES.filter((page) => page !== 'docs/getting-started.md' && hasPrograms(page)))(
   'the programs of %s print what the page shows',
   async (page) => expect(await runPrograms(page)).toEqual([]),

@@ -1,4 +1,4 @@
-// Drives edits, tabs and jobs of examples/chat in Chromium. test/shipped/chat.long.test.ts has the scenarios that CI runs.
+// Drives edits, tabs and jobs of examples/chat in Chromium. test/shipped/chat.shipped.test.ts has the scenarios that CI runs.
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { browserTest } from '../support/browser';

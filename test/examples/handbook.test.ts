@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { analyse } from '../../src/features/research/worker/worker-threads/analyse';
-import { answer as answerNow } from '../features/research/agents/answer';
-import { standsInSource } from '../features/research/agents/stands-in-source';
+import { answer as answerNow } from '../features/research/worker/agents/answer';
+import { standsInSource } from '../features/research/worker/agents/stands-in-source';
 import { SOAK } from '../support/size';
 
 // Asks questions that the built-in agents must be able to answer, without threads or a server.

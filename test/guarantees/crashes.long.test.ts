@@ -1,5 +1,5 @@
 /**
- * Runs the rows of `crashes.test.ts` on more paths.
+ * Runs the rows of `crashes.system.test.ts` on more paths.
  *
  * @jest-environment-options {"maxConcurrency": 32}
  */

@@ -1,5 +1,5 @@
 /**
- * Runs the rows of `stalls.test.ts` on more paths.
+ * Runs the rows of `stalls.system.test.ts` on more paths.
  *
  * @jest-environment-options {"maxConcurrency": 32}
  */

@@ -18,7 +18,7 @@ const MONEY = [
     text: 'isolateSignals(connection)',
     replacement: 'connection',
     test: {
-      file: 'test/server/worker-signals.test.ts',
+      file: 'test/workers/worker-signals.system.test.ts',
       title: 'a worker %s charges its budget after a cancelled step',
     },
   },
@@ -28,7 +28,7 @@ const MONEY = [
     text: 'readOnly: input.readOnly',
     replacement: 'readOnly: undefined',
     test: {
-      file: 'test/features/evaluation/server/evaluation.test.ts',
+      file: 'test/features/evaluation/evaluation.system.test.ts',
       title: "the workbench's retry of a refused evaluation runs no write",
     },
   },
@@ -38,7 +38,7 @@ const MONEY = [
     text: 'if (undoable !== undefined)',
     replacement: 'if (false)',
     test: {
-      file: 'test/features/deletion/server/shrink.test.ts',
+      file: 'test/features/deletion/shrink.system.test.ts',
       title: 'a retry on a page is refused if its undo comes too late',
     },
   },
@@ -47,7 +47,10 @@ const MONEY = [
     file: 'src/activities/delegation/call-matcher.ts',
     text: 'call?.key === record.firstKey',
     replacement: 'call?.key === record.id',
-    test: { file: 'test/run/changes.test.ts', title: 'repeats no call if `%s` has added one before it' },
+    test: {
+      file: 'test/activities/run/changes.system.test.ts',
+      title: 'repeats no call if `%s` has added one before it',
+    },
   },
   {
     title: 'stop: the retry of a row starts no aborted call',
@@ -55,7 +58,7 @@ const MONEY = [
     text: ' && !callStep(state, step)?.call?.spare',
     replacement: '',
     test: {
-      file: 'test/run/changes.test.ts',
+      file: 'test/activities/run/changes.system.test.ts',
       title: 'the retry of a row starts no call whose signal has aborted',
     },
   },
@@ -64,7 +67,7 @@ const MONEY = [
     file: 'src/activities/delegation/call-pairs.ts',
     text: 'call && replaced.has(call.key)',
     replacement: 'call && replaced.size < 0',
-    test: { file: 'test/run/changes.test.ts', title: 'is refused if the code makes %s' },
+    test: { file: 'test/activities/run/changes.system.test.ts', title: 'is refused if the code makes %s' },
   },
   {
     title: 'accept: it covers only the changes of its preview',
@@ -72,7 +75,7 @@ const MONEY = [
     text: 'identify(one) === wait',
     replacement: 'identify(one) !== undefined',
     test: {
-      file: 'test/run/changes.test.ts',
+      file: 'test/activities/run/changes.system.test.ts',
       title: 'by selection leaves a task alone whose code has changed again since the preview',
     },
   },
@@ -82,7 +85,7 @@ const MONEY = [
     text: "kind === 'awaitingApproval'",
     replacement: "kind === 'voting'",
     test: {
-      file: 'test/run/changes.test.ts',
+      file: 'test/activities/run/changes.system.test.ts',
       title: 'waits for the answer to an open approval of the old input',
     },
   },
@@ -92,7 +95,7 @@ const MONEY = [
     text: 'keeps ? findRunningStep(state, step) : undefined',
     replacement: 'keeps ? findRunningStep(state, "") : undefined',
     test: {
-      file: 'test/run/limits.test.ts',
+      file: 'test/activities/run/limits.system.test.ts',
       title: '`skip` waits for running steps, and keeps the work of other callers',
     },
   },
@@ -102,7 +105,7 @@ const MONEY = [
     text: 'return isUtf8(bytes) ? bytes.toString() : undefined;',
     replacement: 'return bytes.toString();',
     test: {
-      file: 'test/features/batch/client/batch-rows.test.ts',
+      file: 'test/features/batch/client/batch-rows.system.test.ts',
       title: 'a legacy encoding must be stated, also late in a file, and mixed encodings are refused',
     },
   },
@@ -112,7 +115,7 @@ const MONEY = [
     text: 'if (utf8Line !== -1)',
     replacement: 'if (utf8Line < -1)',
     test: {
-      file: 'test/features/batch/client/batch-rows.test.ts',
+      file: 'test/features/batch/client/batch-rows.system.test.ts',
       title: 'a legacy encoding must be stated, also late in a file, and mixed encodings are refused',
     },
   },
@@ -177,7 +180,7 @@ const MONEY = [
     text: '(await countWaitingDecisions(client, cadre)) === 0',
     replacement: '(await countWaitingDecisions(client, cadre)) === -1',
     test: {
-      file: 'test/server/election/sleep.test.ts',
+      file: 'test/workers/election/sleep.system.test.ts',
       title: "an idle election ends, and neither its candidates nor Cadre's own readers start it",
     },
   },
@@ -187,7 +190,7 @@ const MONEY = [
     text: 'poller.busy?.() === true',
     replacement: 'poller.busy === undefined',
     test: {
-      file: 'test/server/election/sleep.test.ts',
+      file: 'test/workers/election/sleep.system.test.ts',
       title: 'a decision that takes longer than the idle time keeps its term',
     },
   },
@@ -248,7 +251,7 @@ const MONEY = [
     text: '...resolveStopTimes(options),',
     replacement: 'grace: resolveStopTimes(options).grace,',
     test: {
-      file: 'test/server/election/server-leadership.test.ts',
+      file: 'test/workers/election/server-leadership.system.test.ts',
       title: 'fails as OutOfTime if the call outlasts the lifetime and the grace',
     },
   },
@@ -258,7 +261,7 @@ const MONEY = [
     text: 'workload ??= await',
     replacement: 'workload = await',
     test: {
-      file: 'test/server/election/server-leadership.test.ts',
+      file: 'test/workers/election/server-leadership.system.test.ts',
       title: 'repeats no call, and is charged, with the leadership %s',
     },
   },
@@ -268,7 +271,7 @@ const MONEY = [
     text: 'stopAfter(candidate, [worker])',
     replacement: 'candidate',
     test: {
-      file: 'test/server/election/server-leadership.test.ts',
+      file: 'test/workers/election/server-leadership.system.test.ts',
       title: 'repeats no call, and is charged, with the leadership %s',
     },
   },
@@ -278,7 +281,7 @@ const MONEY = [
     text: 'accounts.post(account, message)',
     replacement: 'Promise.resolve(void [account, message])',
     test: {
-      file: 'test/server/election/server-leadership.test.ts',
+      file: 'test/workers/election/server-leadership.system.test.ts',
       title: 'repeats no call, and is charged, with the leadership %s',
     },
   },
@@ -288,7 +291,7 @@ const MONEY = [
     text: 'reply.ticket === this.ticket',
     replacement: "reply.ticket !== ''",
     test: {
-      file: 'test/server/budgets/budgets.test.ts',
+      file: 'test/activities/budget/budgets.system.test.ts',
       title: 'thirty senders at once each get their own answer, and exactly the budget is granted',
     },
   },
@@ -318,7 +321,7 @@ const MONEY = [
     text: '!needsToken || this.hasToken',
     replacement: 'true || this.hasToken',
     test: {
-      file: 'test/features/workbench/server/team-api.test.ts',
+      file: 'test/features/workbench/server/team-api.system.test.ts',
       title: 'running an agent alone needs the token',
     },
   },
@@ -368,7 +371,7 @@ const MONEY = [
     text: 'const id = request.idempotencyKey',
     replacement: 'const id = false',
     test: {
-      file: 'test/features/workbench/server/team-api.test.ts',
+      file: 'test/features/workbench/server/team-api.system.test.ts',
       title: 'an agent that runs alone waits for its approval, and runs once for repeated requests',
     },
   },
@@ -378,7 +381,7 @@ const MONEY = [
     text: '{ ...options, ',
     replacement: '{ ',
     test: {
-      file: 'test/features/workbench/server/team-api.test.ts',
+      file: 'test/features/workbench/server/team-api.system.test.ts',
       title: "an agent that runs alone has the team's budget, and that of the form",
     },
   },
@@ -398,7 +401,7 @@ const MONEY = [
     text: '...omitUndefined({ budget }), ',
     replacement: '',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'a task gets the budget of the form',
     },
   },
@@ -418,7 +421,7 @@ const MONEY = [
     text: 'isChat || name !== undefined',
     replacement: 'isChat',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'the members of the team need the token',
     },
   },
@@ -508,7 +511,7 @@ const MONEY = [
     text: 'readWindowNote(metadata).contextWindow ??',
     replacement: "require('../prices').priceOf(model)?.contextWindow ??",
     test: {
-      file: 'test/models/transcript/context-window.test.ts',
+      file: 'test/models/loop/context-window.test.ts',
       title: 'a retry keeps the window of a recorded answer',
     },
   },
@@ -568,7 +571,10 @@ const MONEY = [
     file: 'src/core/event-log/step-events.ts',
     text: 'return short?.account === agentAccount(actorOf(state, step));',
     replacement: 'return true;',
-    test: { file: 'test/run/delegate-reports.test.ts', title: 'the budget of the task still stops it' },
+    test: {
+      file: 'test/activities/run/delegate-reports.system.test.ts',
+      title: 'the budget of the task still stops it',
+    },
   },
   {
     title: 'a full context does not erase a tool that the provider has run',
@@ -616,7 +622,7 @@ const MONEY = [
     text: 'if (this.attempt.isInsideRecord()) {',
     replacement: 'if (this.attempt.isInsideRecord() || true) {',
     test: {
-      file: 'test/server/board/retries.test.ts',
+      file: 'test/activities/board/retries.system.test.ts',
       title: 'a retry doubles no note, repeats its reads and pays no call again',
     },
   },
@@ -626,7 +632,7 @@ const MONEY = [
     text: 'return hasRoom(board, note) ?',
     replacement: 'return hasRoom([], note) ?',
     test: {
-      file: 'test/server/board/retries.test.ts',
+      file: 'test/activities/board/retries.system.test.ts',
       title: 'steps that post at once get 500 notes in, and BoardFull for the others',
     },
   },
@@ -640,7 +646,7 @@ const ACCESS = [
     text: "if (decoded.kind !== 'text')",
     replacement: "if (decoded.kind !== 'text') return; else if (false)",
     test: {
-      file: 'test/storage/folder/store-folder.test.ts',
+      file: 'test/storage/folder/store-folder.system.test.ts',
       title: 'a .gitignore that cannot be decoded refuses the upload',
     },
   },
@@ -650,7 +656,7 @@ const ACCESS = [
     text: 'if (next.owner !== this.owner) return false;',
     replacement: 'if (next.owner === undefined) return false;',
     test: {
-      file: 'test/models/mcp/mcp-sessions.test.ts',
+      file: 'test/models/mcp/mcp-sessions.system.test.ts',
       title: 'passes to later steps of its task, and never to another task or tenant',
     },
   },
@@ -659,7 +665,10 @@ const ACCESS = [
     file: 'src/models/mcp/mcp-connections.ts',
     text: 'isIdle(entry) && entry.lease.isOpenTo(holder)',
     replacement: 'entry.lease.isOpenTo(holder)',
-    test: { file: 'test/models/mcp/mcp-sessions.test.ts', title: 'belongs to one running step at a time' },
+    test: {
+      file: 'test/models/mcp/mcp-sessions.system.test.ts',
+      title: 'belongs to one running step at a time',
+    },
   },
   {
     title: 'MCP: a step that waits for an approval keeps its session',
@@ -667,7 +676,7 @@ const ACCESS = [
     text: 'return this.isReservedFor(next) || isDelegateOf(next, last);',
     replacement: 'return true;',
     test: {
-      file: 'test/models/mcp/mcp-sessions.test.ts',
+      file: 'test/models/mcp/mcp-sessions.system.test.ts',
       title: 'a step that waits for an approval keeps its session from a parallel step',
     },
   },
@@ -677,7 +686,7 @@ const ACCESS = [
     text: 'return tenant ?? TEAM_BOUNDARY;',
     replacement: 'return TEAM_BOUNDARY;',
     test: {
-      file: 'test/server/tenants/two-tenants.test.ts',
+      file: 'test/access/tenants/two-tenants.system.test.ts',
       title: 'a tenant does not reach the data of another: $what',
     },
   },
@@ -687,7 +696,7 @@ const ACCESS = [
     text: 'if (!opens)',
     replacement: 'if (false)',
     test: {
-      file: 'test/server/tenants/threads.test.ts',
+      file: 'test/access/tenants/threads.system.test.ts',
       title: 'the first message with a tenant sets it, and a message without one inherits it',
     },
   },
@@ -697,7 +706,7 @@ const ACCESS = [
     text: '.size <= 1',
     replacement: '.size <= 9',
     test: {
-      file: 'test/server/tenants/threads.test.ts',
+      file: 'test/access/tenants/threads.system.test.ts',
       title: 'a list needs a tenant only if the owner has several',
     },
   },
@@ -707,7 +716,7 @@ const ACCESS = [
     text: "? 'name' : 'opaque'",
     replacement: "? 'slug' : 'opaque'",
     test: {
-      file: 'test/client/client.test.ts',
+      file: 'test/client/client.system.test.ts',
       title: 'contains no input, unless the client asks for slugs',
     },
   },
@@ -746,14 +755,20 @@ const ACCESS = [
     file: 'src/models/prompts/file-parts.ts',
     text: " || digest(rest.data) !== file['textHash']",
     replacement: '',
-    test: { file: 'test/files/file-names.test.ts', title: 'no name reaches a file that the hook has %s' },
+    test: {
+      file: 'test/models/file-names/file-names.test.ts',
+      title: 'no name reaches a file that the hook has %s',
+    },
   },
   {
     title: 'an ambiguous name reaches no file',
     file: 'src/models/file-names/named-request.ts',
     text: 'matches.length !== 1',
     replacement: 'matches.length === 0',
-    test: { file: 'test/files/file-names.test.ts', title: 'files that share a name need their unique names' },
+    test: {
+      file: 'test/models/file-names/file-names.test.ts',
+      title: 'files that share a name need their unique names',
+    },
   },
   {
     title: 'a skill avoids no approval',
@@ -761,7 +776,7 @@ const ACCESS = [
     text: '[...tried, ...gated]',
     replacement: 'tried',
     test: {
-      file: 'test/run/gated-replacement.test.ts',
+      file: 'test/activities/run/gated-replacement.test.ts',
       title: 'an agent that needs an approval does not replace %s by skill',
     },
   },
@@ -771,7 +786,7 @@ const ACCESS = [
     text: 'agent === choice.agent',
     replacement: 'false',
     test: {
-      file: 'test/run/gated-replacement.test.ts',
+      file: 'test/activities/run/gated-replacement.test.ts',
       title: 'an assigner cannot choose an agent that needs an approval',
     },
   },
@@ -781,7 +796,7 @@ const ACCESS = [
     text: 'listGatedAgents(state, step).includes(onOpen.fallback)',
     replacement: 'false',
     test: {
-      file: 'test/run/replacement.test.ts',
+      file: 'test/activities/run/replacement.system.test.ts',
       title: 'a delegate waits for its breaker if its fallback needs an approval',
     },
   },
@@ -791,7 +806,7 @@ const ACCESS = [
     text: '{ untrusted, gatedAgents }',
     replacement: '{ untrusted }',
     test: {
-      file: 'test/features/job/server/start.test.ts',
+      file: 'test/features/job/start.system.test.ts',
       title: 'an agent that needs an approval does not take over a failed job',
     },
   },
@@ -801,7 +816,7 @@ const ACCESS = [
     text: 'this.isUntrusted ||= this.hasUntrusted(messages);',
     replacement: 'this.hasUntrusted(messages);',
     test: {
-      file: 'test/features/thread/server/imported-messages.test.ts',
+      file: 'test/features/thread/imported-messages.system.test.ts',
       title: 'a write waits although `prepareStep` has dropped an imported %s',
     },
   },
@@ -811,7 +826,7 @@ const ACCESS = [
     text: 'untrusted: history.untrusted',
     replacement: 'untrusted: undefined',
     test: {
-      file: 'test/features/thread/server/imported-messages.test.ts',
+      file: 'test/features/thread/imported-messages.system.test.ts',
       title: 'a write waits after a failed turn has summarised an imported paste',
     },
   },
@@ -821,7 +836,7 @@ const ACCESS = [
     text: '...(isUntrusted && { untrusted: true }),',
     replacement: '',
     test: {
-      file: 'test/features/thread/http/dismiss.test.ts',
+      file: 'test/features/thread/http/dismiss.system.test.ts',
       title: 'the trust rule still applies after a dismissal',
     },
   },
@@ -830,7 +845,10 @@ const ACCESS = [
     file: 'src/core/thread/dismissal.ts',
     text: "readPurpose(now) !== 'other'",
     replacement: 'true',
-    test: { file: 'test/features/thread/http/dismiss.test.ts', title: 'a turn that %s is not dismissed' },
+    test: {
+      file: 'test/features/thread/http/dismiss.system.test.ts',
+      title: 'a turn that %s is not dismissed',
+    },
   },
   {
     title: 'a dismissal by selection leaves a turn that has continued since the preview',
@@ -838,7 +856,7 @@ const ACCESS = [
     text: '(await readIdleSince(temporal, id)) !== idleSince',
     replacement: 'false',
     test: {
-      file: 'test/features/bulk/server/dismiss.test.ts',
+      file: 'test/features/bulk/dismiss.system.test.ts',
       title: 'neither an age nor an earlier preview dismisses a turn whose user has just answered',
     },
   },
@@ -848,7 +866,7 @@ const ACCESS = [
     text: 'if (untrusted) tools.trust.noteAgentText(',
     replacement: 'if (false) tools.trust.noteAgentText(',
     test: {
-      file: 'test/features/thread/server/summaries.test.ts',
+      file: 'test/features/thread/summaries.system.test.ts',
       title: 'a write tool asks for approval although `prepareStep` has dropped the untrusted text',
     },
   },
@@ -857,7 +875,7 @@ const ACCESS = [
     file: 'src/models/sdk-agent/agent-class.ts',
     text: 'loop: makeBase,',
     replacement: 'loop: (recorded) => Object.create(agent, { settings: { value: recorded } }),',
-    test: { file: 'test/models/differential/guards.test.ts', title: 'an approval holds for %s' },
+    test: { file: 'test/models/sdk-agent/guards.test.ts', title: 'an approval holds for %s' },
   },
   {
     title: 'authors: the output after a handoff is that of the last agent',
@@ -894,7 +912,7 @@ const ACCESS = [
     file: 'src/core/task/find-authors.ts',
     text: 'return isByQuorum || now.isDecisionTrusted ? undefined : UNNAMED;',
     replacement: 'return void isByQuorum;',
-    test: { file: 'test/server/trust/paths.test.ts', title: '%s' },
+    test: { file: 'test/access/trust/paths.system.test.ts', title: '%s' },
   },
   {
     title: 'authors: a summary of untrusted text keeps its marks',
@@ -902,7 +920,7 @@ const ACCESS = [
     text: 'isSummaryTrusted: !hasReadUntrusted',
     replacement: 'isSummaryTrusted: (void hasReadUntrusted, true)',
     test: {
-      file: 'test/features/thread/server/speakers.test.ts',
+      file: 'test/features/thread/speakers.system.test.ts',
       title: "that is marked keeps only a person's short messages, and a write still asks",
     },
   },
@@ -922,7 +940,7 @@ const ACCESS = [
     text: 'if (denial !== undefined) return refusalByRule(context, call.name, denial);',
     replacement: 'if (denial !== undefined) return undefined;',
     test: {
-      file: 'test/models/differential/values.test.ts',
+      file: 'test/models/sdk-agent/values.test.ts',
       title: 'a denied call does not run, and hooks see it as in the SDK (waits: %s)',
     },
   },
@@ -932,7 +950,7 @@ const ACCESS = [
     text: 'response: omitUndefined({ id, timestamp, modelId }),',
     replacement: 'response: { ...response },',
     test: {
-      file: 'test/models/differential/values.test.ts',
+      file: 'test/models/sdk-agent/values.test.ts',
       title: 'hooks and frameworks get the headers of a response, and no record has them',
     },
   },
@@ -942,7 +960,7 @@ const ACCESS = [
     text: 'return recorded.text;',
     replacement: 'return sent.text;',
     test: {
-      file: 'test/features/thread/server/hidden-text.test.ts',
+      file: 'test/features/thread/hidden-text.system.test.ts',
       title: 'the message of a failed, a blocked and a stopped turn stays hidden, and the page keeps it',
     },
   },
@@ -952,7 +970,7 @@ const ACCESS = [
     text: 'shown?.text ?? ',
     replacement: '',
     test: {
-      file: 'test/features/thread/server/hidden-text.test.ts',
+      file: 'test/features/thread/hidden-text.system.test.ts',
       title: 'a summary reads the turns as the hook has changed them: %s',
     },
   },
@@ -962,7 +980,7 @@ const ACCESS = [
     text: 'if (!hasTakenPart) ',
     replacement: 'if (agent) ',
     test: {
-      file: 'test/features/thread/server/hidden-text.test.ts',
+      file: 'test/features/thread/hidden-text.system.test.ts',
       title: 'a tool result stays hidden after a handoff back, and each passage has its speaker',
     },
   },
@@ -972,7 +990,7 @@ const ACCESS = [
     text: 'if (!reachesHook(agent, team))',
     replacement: 'if (team)',
     test: {
-      file: 'test/features/thread/server/hidden-text.test.ts',
+      file: 'test/features/thread/hidden-text.system.test.ts',
       title: 'a tool result stays hidden in the note after an edit',
     },
   },
@@ -982,7 +1000,7 @@ const ACCESS = [
     text: 'conversationName: `@',
     replacement: "conversationName: 'customer' || `@",
     test: {
-      file: 'test/features/thread/server/hidden-text.test.ts',
+      file: 'test/features/thread/hidden-text.system.test.ts',
       title: 'its agents read only the messages that the code has passed on to them',
     },
   },
@@ -992,7 +1010,7 @@ const ACCESS = [
     text: ' ?? notes.untrusted',
     replacement: '',
     test: {
-      file: 'test/features/thread/server/hidden-text.test.ts',
+      file: 'test/features/thread/hidden-text.system.test.ts',
       title: 'its write asks a person after a %s turn with untrusted text',
     },
   },
@@ -1002,7 +1020,7 @@ const ACCESS = [
     text: 'putOwned(artifacts, content)',
     replacement: 'artifacts.put(content)',
     test: {
-      file: 'test/features/thread/server/hidden-text.test.ts',
+      file: 'test/features/thread/hidden-text.system.test.ts',
       title: 'a deletion removes the messages of a conversation and of a handoff',
     },
   },
@@ -1012,7 +1030,7 @@ const ACCESS = [
     text: 'if (earlier?.untrusted) ',
     replacement: 'if (earlier === null) ',
     test: {
-      file: 'test/run/remembering.test.ts',
+      file: 'test/activities/run/remembering.system.test.ts',
       title: 'its write asks a person after an earlier call has read untrusted text',
     },
   },
@@ -1022,7 +1040,7 @@ const ACCESS = [
     text: 'declared.includes(toolName) && ',
     replacement: '',
     test: {
-      file: 'test/run/delegate-reports.test.ts',
+      file: 'test/activities/run/delegate-reports.system.test.ts',
       title: 'counts failed and refused writes across attempts, and names no undeclared tool',
     },
   },
@@ -1032,7 +1050,7 @@ const ACCESS = [
     text: 'if (author === undefined) return markImitation(`agent ${name}`, short);',
     replacement: 'if (author === undefined) return short;',
     test: {
-      file: 'test/run/delegate-reports.test.ts',
+      file: 'test/activities/run/delegate-reports.system.test.ts',
       title: 'has marks around a trusted text that imitates a report',
     },
   },
@@ -1042,7 +1060,7 @@ const ACCESS = [
     text: 'if (readOnly) return;',
     replacement: '',
     test: {
-      file: 'test/features/thread/http/hidden-turns.test.ts',
+      file: 'test/features/thread/http/hidden-turns.system.test.ts',
       title: "a visitor leaves the question of a replaced turn open, and the owner's page dismisses it",
     },
   },
@@ -1052,7 +1070,7 @@ const ACCESS = [
     text: '.some((job) => job.task === task)) throw notAccepted();',
     replacement: '.some((job) => job.task === task)) void 0;',
     test: {
-      file: 'test/features/job/http/page.test.ts',
+      file: 'test/features/job/http/page.system.test.ts',
       title: "a chat cannot check whether the approval of another chat's job was answered",
     },
   },
@@ -1062,7 +1080,7 @@ const ACCESS = [
     text: 'if (readOnly) return false;',
     replacement: '',
     test: {
-      file: 'test/features/thread/http/authorize.test.ts',
+      file: 'test/features/thread/http/authorize.system.test.ts',
       title:
         'a visitor follows an answer and loads its files, and leaves the approval and the call to the owner',
     },
@@ -1077,7 +1095,7 @@ const ENCRYPTION = [
     text: 'compareKey(cadre, current, hasKey) ??',
     replacement: '',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a worker with a key marks the team, which then refuses a worker without one',
     },
   },
@@ -1087,7 +1105,7 @@ const ENCRYPTION = [
     text: '(await hasEncryptedTask(client, cadre))',
     replacement: 'false',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a first worker without the key is refused if the latest task is encrypted',
     },
   },
@@ -1097,7 +1115,7 @@ const ENCRYPTION = [
     text: 'startWithDetails: intercept,',
     replacement: '',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a client without the key writes nothing to Temporal or the store',
     },
   },
@@ -1107,7 +1125,7 @@ const ENCRYPTION = [
     text: 'if (layersOf(store).keyring === undefined) await this.checkKey();',
     replacement: '',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a client without the key writes nothing to Temporal or the store',
     },
   },
@@ -1117,7 +1135,7 @@ const ENCRYPTION = [
     text: 'listsActivities ? [] : [activityNames]',
     replacement: '[]',
     test: {
-      file: 'test/server/extensions/sdk-members.test.ts',
+      file: 'test/workers/extensions/sdk-members.system.test.ts',
       title: 'a worker does not start if the list of activities that hides ids %s',
     },
   },
@@ -1127,7 +1145,7 @@ const ENCRYPTION = [
     text: 'keyringOf(client) !== undefined || hasHooks',
     replacement: 'hasHooks',
     test: {
-      file: 'test/server/extensions/sdk-members.test.ts',
+      file: 'test/workers/extensions/sdk-members.system.test.ts',
       title: 'a worker with %s does not start if the activator cannot be checked',
     },
   },
@@ -1137,7 +1155,7 @@ const ENCRYPTION = [
     text: 'registeredActivityNames.has(name)',
     replacement: 'registeredActivityNames.has(`${name}?`)',
     test: {
-      file: 'test/server/extensions/encryption.test.ts',
+      file: 'test/workers/extensions/encryption.system.test.ts',
       title: 'the database has no user text with keys, and clear histories stay readable',
     },
   },
@@ -1168,7 +1186,7 @@ const ENCRYPTION = [
     replacement:
       'new TemporalBoards(new (options.client.constructor as any)({ connection: options.client.connection }),',
     test: {
-      file: 'test/server/board/features.test.ts',
+      file: 'test/activities/board/features.system.test.ts',
       title: 'with a key, no history, answer of a query or stored file has a note',
     },
   },
@@ -1182,7 +1200,7 @@ const ERASURE = [
     text: '(await store(artifacts, block, 0)) as ArtifactReference',
     replacement: 'await artifacts.put(Buffer.from(JSON.stringify(block)))',
     test: {
-      file: 'test/features/deletion/server/stored-calls.test.ts',
+      file: 'test/features/deletion/stored-calls.system.test.ts',
       title: 'the stored calls of a lead in code are encrypted, and go with their task',
     },
   },
@@ -1192,7 +1210,7 @@ const ERASURE = [
     text: 'this.guard?.guardStore(artifacts) ?? artifacts',
     replacement: 'artifacts',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a client with another store cannot use it, but can cancel a task',
     },
   },
@@ -1202,7 +1220,7 @@ const ERASURE = [
     text: 'if (!options?.preview) await this.guard?.checkDeletion();',
     replacement: '',
     test: {
-      file: 'test/server/team-record/generation.test.ts',
+      file: 'test/client/team-record/generation.system.test.ts',
       title: 'a newer record refuses the deletions of a client, but not their previews',
     },
   },
@@ -1212,7 +1230,7 @@ const ERASURE = [
     text: 'omitFiles(part.output)',
     replacement: '(void omitFiles, part.output)',
     test: {
-      file: 'test/server/telemetry/content.test.ts',
+      file: 'test/workers/telemetry/content.test.ts',
       title: 'messages have only the type of a picture from %s',
     },
   },
@@ -1229,7 +1247,7 @@ const ERASURE = [
     text: ' || mayContinue === true',
     replacement: '',
     test: {
-      file: 'test/server/crdt/saves.test.ts',
+      file: 'test/workflows/crdt/saves.system.test.ts',
       title:
         'the task fails and is undone, one past its pivot or at its budget waits, and only the large row of a batch fails',
     },
@@ -1239,14 +1257,14 @@ const ERASURE = [
     file: 'src/core/crdt/replaceable.ts',
     text: 'saved[2] > until',
     replacement: 'false',
-    test: { file: 'test/server/crdt/causes.test.ts', title: 'if another task saves while one %s' },
+    test: { file: 'test/workflows/crdt/causes.system.test.ts', title: 'if another task saves while one %s' },
   },
   {
     title: 'knowledge: a second try does not see undone work',
     file: 'src/activities/crdt/seen-changes.ts',
     text: '.filter(({ at }) => !undone.has(at))',
     replacement: '',
-    test: { file: 'test/server/crdt/causes.test.ts', title: 'a second try %s' },
+    test: { file: 'test/workflows/crdt/causes.system.test.ts', title: 'a second try %s' },
   },
   {
     title: 'a fork brings back no value of a deleted user',
@@ -1254,7 +1272,7 @@ const ERASURE = [
     text: '({ ...step, lastWrite })',
     replacement: '({ ...step, lastWrite, deletedAt: own[0]?.deletedAt as number })',
     test: {
-      file: 'test/server/crdt/causes.test.ts',
+      file: 'test/workflows/crdt/causes.system.test.ts',
       title: "a fork does not save a reused delegate's value for a user who was deleted since",
     },
   },
@@ -1264,7 +1282,7 @@ const ERASURE = [
     text: 'chains.filter((chain) => chain.deletedAt === deletedAt)',
     replacement: 'chains',
     test: {
-      file: 'test/server/crdt/causes.test.ts',
+      file: 'test/workflows/crdt/causes.system.test.ts',
       title: "%s does not see a lead's notes about a user who was deleted since",
     },
   },
@@ -1274,7 +1292,7 @@ const ERASURE = [
     text: 'putOwned(artifacts, toBytes(data))',
     replacement: 'putOwned({ put: (content) => artifacts.put(content) }, toBytes(data))',
     test: {
-      file: 'test/files/file-names.test.ts',
+      file: 'test/models/file-names/file-names.test.ts',
       title: 'a passed screenshot is stored with its task as the owner',
     },
   },
@@ -1291,7 +1309,7 @@ const ERASURE = [
     text: 'recorder.learning.readUser(user)',
     replacement: 'user',
     test: {
-      file: 'test/server/crdt/users.test.ts',
+      file: 'test/workflows/crdt/users.system.test.ts',
       title: 'a deletion refuses the change that a row has recorded in `once` before it',
     },
   },
@@ -1311,7 +1329,7 @@ const ERASURE = [
     text: 'operation.isShared === true',
     replacement: 'operation.isShared !== undefined || true',
     test: {
-      file: 'test/server/crdt/tenants.test.ts',
+      file: 'test/workflows/crdt/tenants.system.test.ts',
       title: 'the team and each tenant have their own knowledge, except for the shared names',
     },
   },
@@ -1321,7 +1339,7 @@ const ERASURE = [
     text: 'isWaitForName(item.failure, name, tenants)',
     replacement: 'isWaitForName(item.failure, name, tenants.slice(0, 0))',
     test: {
-      file: 'test/server/crdt/tenants.test.ts',
+      file: 'test/workflows/crdt/tenants.system.test.ts',
       title: 'a copy to one tenant leaves the tasks of the others waiting',
     },
   },
@@ -1331,7 +1349,7 @@ const ERASURE = [
     text: 'if (!this.undecided.includes(name)) return;',
     replacement: 'if (name.length >= 0) return;',
     test: {
-      file: 'test/server/crdt/tenants.test.ts',
+      file: 'test/workflows/crdt/tenants.system.test.ts',
       title: 'a step that reads them waits, even if it catches the error, and continues with their copy',
     },
   },
@@ -1378,7 +1396,7 @@ const ERASURE = [
     text: 'calls, 0, ',
     replacement: 'calls, 9000, ',
     test: {
-      file: 'test/run/remembering.test.ts',
+      file: 'test/activities/run/remembering.system.test.ts',
       title: 'its conversation stays out of the history, and a deletion removes it',
     },
   },
@@ -1395,7 +1413,7 @@ const ERASURE = [
     text: 'if (allTenants && tenants.every((one) => one === undefined))',
     replacement: 'if (false)',
     test: {
-      file: 'test/features/deletion/server/erase.test.ts',
+      file: 'test/features/deletion/erase.system.test.ts',
       title:
         'an erasure refuses to search all tenants if no thread names one, and reports those that it searched',
     },
@@ -1426,7 +1444,7 @@ const ERASURE = [
     text: 'if ((await index.recordsOf(id)).length === 0) return undefined;',
     replacement: 'if (true) return undefined;',
     test: {
-      file: 'test/features/batch/server/batch-update.test.ts',
+      file: 'test/features/batch/batch-update.system.test.ts',
       title: 'rows do not run again if another team has taken the id of their expired batch',
     },
   },
@@ -1436,7 +1454,7 @@ const ERASURE = [
     text: 'if (this.options.preview) return;',
     replacement: '',
     test: {
-      file: 'test/features/deletion/server/erase.test.ts',
+      file: 'test/features/deletion/erase.system.test.ts',
       title: 'a preview lists a named memory, and deletes nothing',
     },
   },
@@ -1446,7 +1464,7 @@ const ERASURE = [
     text: 'if (options.preview || failed.length === 0) return erasure;',
     replacement: 'return erasure;',
     test: {
-      file: 'test/features/deletion/server/erase.test.ts',
+      file: 'test/features/deletion/erase.system.test.ts',
       title: 'a compensation that needs a person leaves only its thread, marked, until a repeat',
     },
   },
@@ -1460,7 +1478,7 @@ const EFFECTS = [
     text: "replay === 'never'",
     replacement: "replay === 'other'",
     test: {
-      file: 'test/models/differential/guards.test.ts',
+      file: 'test/models/sdk-agent/guards.test.ts',
       title: 'a tool that must never be replayed is refused, and one that may be runs',
     },
   },
@@ -1470,7 +1488,7 @@ const EFFECTS = [
     text: 'aim.target !== target',
     replacement: 'false',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'a button that has moved under the pointer takes no click, and a double click counts once',
     },
   },
@@ -1480,7 +1498,7 @@ const EFFECTS = [
     text: 'event.detail > 1',
     replacement: 'false',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'a button that has moved under the pointer takes no click, and a double click counts once',
     },
   },
@@ -1490,7 +1508,7 @@ const EFFECTS = [
     text: 'const id = idempotencyKey ?',
     replacement: 'const id = false ?',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'a start whose response is lost starts one task, also after a restart of the server',
     },
   },
@@ -1500,7 +1518,7 @@ const EFFECTS = [
     text: 'if (kept !== undefined) return kept;',
     replacement: '',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'a fork whose response is lost starts one task',
     },
   },
@@ -1510,7 +1528,7 @@ const EFFECTS = [
     text: '{ id: inputHash(request) }',
     replacement: '{}',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'equal messages with one key count once',
     },
   },
@@ -1520,7 +1538,7 @@ const EFFECTS = [
     text: 'checkFields(button);',
     replacement: '',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'a form refuses a number that it cannot read, and keeps a text that was emptied',
     },
   },
@@ -1530,7 +1548,7 @@ const EFFECTS = [
     text: "localStorage.getItem(undoKey) === 'true'",
     replacement: 'false',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'a new answer says whether old effects stay, and the choice to undo survives navigation',
     },
   },
@@ -1540,7 +1558,7 @@ const EFFECTS = [
     text: "(item.kind === 'parked' && item.undoing)",
     replacement: 'false',
     test: {
-      file: 'test/features/workbench/server/chat.test.ts',
+      file: 'test/features/workbench/server/chat.system.test.ts',
       title: 'the failed undo of a stopped turn shows in its chat, its thread and the list of threads',
     },
   },
@@ -1590,7 +1608,7 @@ const EFFECTS = [
     text: 'if (before !== undefined) await refuseUndecodable(target, path, encoding);',
     replacement: 'if (false) await refuseUndecodable(target, path, encoding);',
     test: {
-      file: 'test/models/tools/file-tools.test.ts',
+      file: 'test/models/tools/file-tools.system.test.ts',
       title: 'leaves a file untouched that cannot be decoded, and says why',
     },
   },
@@ -1600,7 +1618,7 @@ const EFFECTS = [
     text: 'if (isInterrupted) return',
     replacement: 'if (isInterrupted && !hasBegun) return',
     test: {
-      file: 'test/models/mcp/mcp-unknown-outcome.test.ts',
+      file: 'test/models/mcp/mcp-unknown-outcome.system.test.ts',
       title: 'an interrupted write waits for a person, and each retry allows one more try',
     },
   },
@@ -1610,7 +1628,7 @@ const EFFECTS = [
     text: 'error instanceof Unanswered &&',
     replacement: 'error instanceof Unanswered && signal.aborted &&',
     test: {
-      file: 'test/models/mcp/mcp-unknown-outcome.test.ts',
+      file: 'test/models/mcp/mcp-unknown-outcome.system.test.ts',
       title: 'an equal write after %s asks a person',
     },
   },
@@ -1620,7 +1638,7 @@ const EFFECTS = [
     text: '(await compareStore(cadre, current, artifacts))',
     replacement: 'undefined',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a worker with another store is refused and writes nothing, and one with a copy starts',
     },
   },
@@ -1630,7 +1648,7 @@ const EFFECTS = [
     text: 'await findLostChats(client, cadre, artifacts)',
     replacement: 'undefined',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a first worker is refused if Temporal lists chats that its store lacks',
     },
   },
@@ -1640,7 +1658,7 @@ const EFFECTS = [
     text: 'if (usesRecord) refuseDefaultFolder(options.artifacts, address);',
     replacement: '',
     test: {
-      file: 'test/server/team-record/store-and-key.test.ts',
+      file: 'test/client/team-record/store-and-key.system.test.ts',
       title: 'a worker refuses the default folder if Temporal is on another machine',
     },
   },
@@ -1650,7 +1668,7 @@ const EFFECTS = [
     text: 'agents.map((agent) => agentQueue(cadre, agent))',
     replacement: 'agents.map(() => taskQueue(cadre))',
     test: {
-      file: 'test/server/team-record/generation.test.ts',
+      file: 'test/client/team-record/generation.system.test.ts',
       title: 'a new worker reports ready, and polls only after the older worker of a pool has ended',
     },
   },
@@ -1660,7 +1678,7 @@ const EFFECTS = [
     text: 'compareGeneration(cadre, current)',
     replacement: 'undefined',
     test: {
-      file: 'test/server/team-record/generation.test.ts',
+      file: 'test/client/team-record/generation.system.test.ts',
       title: 'a newer record refuses a worker until an adoption, which then waits for the newer workers',
     },
   },
@@ -1770,7 +1788,7 @@ const EFFECTS = [
     text: 'resolve(codeOf(error))',
     replacement: "resolve('ECONNREFUSED')",
     test: {
-      file: 'test/workers/death-watch.test.ts',
+      file: 'test/workers/death-watch.system.test.ts',
       title: 'a stalled worker is not taken for dead, even with a full backlog',
     },
   },
@@ -1780,7 +1798,7 @@ const EFFECTS = [
     text: '!name.endsWith(this.readFingerprint(name))',
     replacement: 'false',
     test: {
-      file: 'test/workers/death-watch.test.ts',
+      file: 'test/workers/death-watch.system.test.ts',
       title: 'a copy of a data folder proves no death',
     },
   },
@@ -1790,7 +1808,7 @@ const EFFECTS = [
     text: 'fs.statfsSync(root).type',
     replacement: 'LOCAL_FILE_SYSTEMS.ext4',
     test: {
-      file: 'test/workers/death-watch.test.ts',
+      file: 'test/workers/death-watch.system.test.ts',
       title: 'a network file system gets no socket and no note',
     },
   },
@@ -1800,7 +1818,7 @@ const EFFECTS = [
     text: 'return lifetime === undefined || hasRecorded;',
     replacement: 'return false;',
     test: {
-      file: 'test/server/deployment/call-gate.test.ts',
+      file: 'test/client/deployment/call-gate.system.test.ts',
       title: 'hands %s back after the open call "%s", without using an attempt',
     },
   },
@@ -1810,7 +1828,7 @@ const EFFECTS = [
     text: 'this.running === 0',
     replacement: 'true',
     test: {
-      file: 'test/server/deployment/call-gate.test.ts',
+      file: 'test/client/deployment/call-gate.system.test.ts',
       title: 'lets an open tool make its nested calls',
     },
   },
@@ -1820,7 +1838,7 @@ const EFFECTS = [
     text: 'await gate?.confirmWrite();',
     replacement: '',
     test: {
-      file: 'test/server/deployment/call-gate.test.ts',
+      file: 'test/client/deployment/call-gate.system.test.ts',
       title: 'keeps a write tool from beginning, and the journal shows no write',
     },
   },
@@ -1830,7 +1848,7 @@ const EFFECTS = [
     text: "(entry, 'neverBegun')",
     replacement: '(entry)',
     test: {
-      file: 'test/server/deployment/call-gate.test.ts',
+      file: 'test/client/deployment/call-gate.system.test.ts',
       title: 'keeps a write tool from beginning, and the journal shows no write',
     },
   },
@@ -1839,14 +1857,17 @@ const EFFECTS = [
     file: 'src/activities/attempt/attempt-records.ts',
     text: 'confirm: () => this.gate.confirmWrite(),',
     replacement: '',
-    test: { file: 'test/server/deployment/call-gate.test.ts', title: 'keeps an effect of %s from beginning' },
+    test: {
+      file: 'test/client/deployment/call-gate.system.test.ts',
+      title: 'keeps an effect of %s from beginning',
+    },
   },
   {
     title: 'early undo: a late one holds writes',
     file: 'src/core/saga/early-undo.ts',
     text: "return mayWrite(state, step) && !(rule === 'holdsWrites' && mayRunUntilWrite(state, step));",
     replacement: 'return false;',
-    test: { file: 'test/run/early-undo.test.ts', title: 'a late undo holds %s' },
+    test: { file: 'test/activities/run/early-undo.system.test.ts', title: 'a late undo holds %s' },
   },
   {
     title: 'early undo: a late one holds the write of a model',
@@ -1854,7 +1875,7 @@ const EFFECTS = [
     text: 'holdWrite?.();',
     replacement: '',
     test: {
-      file: 'test/features/thread/http/dismiss.test.ts',
+      file: 'test/features/thread/http/dismiss.system.test.ts',
       title: 'runs until its next write after a failed undo, and then waits for an operator',
     },
   },
@@ -1863,7 +1884,7 @@ const EFFECTS = [
     file: 'src/core/saga/failed-undos.ts',
     text: 'return final !== true && needsPerson !== true && !others.includes(type);',
     replacement: 'return true;',
-    test: { file: 'test/workflows/saga/timed-undos.test.ts', title: 'no timer follows %s' },
+    test: { file: 'test/workflows/saga/timed-undos.system.test.ts', title: 'no timer follows %s' },
   },
   {
     title: 'timed undo: later work waits for a try that a person has overruled',
@@ -1871,7 +1892,7 @@ const EFFECTS = [
     text: 'return this.running !== undefined &&',
     replacement: 'return false &&',
     test: {
-      file: 'test/workflows/saga/timed-undos.test.ts',
+      file: 'test/workflows/saga/timed-undos.system.test.ts',
       title: 'after %s during a timed try, later work waits for that try',
     },
   },
@@ -1881,7 +1902,7 @@ const EFFECTS = [
     text: 'guardStandingEffects(state, guardFork(state, by, added))',
     replacement: 'guardFork(state, by, added)',
     test: {
-      file: 'test/server/event-log/fork-calls.test.ts',
+      file: 'test/client/event-log/fork-calls.system.test.ts',
       title: 'asks before a step of %s that completed after its event',
     },
   },
@@ -1891,7 +1912,7 @@ const EFFECTS = [
     text: 'asks(step) && step.vote === undefined',
     replacement: 'false',
     test: {
-      file: 'test/server/event-log/fork-calls.test.ts',
+      file: 'test/client/event-log/fork-calls.system.test.ts',
       title: 'asks before a step of %s that completed after its event',
     },
   },
@@ -1901,7 +1922,7 @@ const EFFECTS = [
     text: '[original, latest].flatMap',
     replacement: '[original].flatMap',
     test: {
-      file: 'test/server/event-log/fork-calls.test.ts',
+      file: 'test/client/event-log/fork-calls.system.test.ts',
       title: 'also asks before the tools that a model has used after its event',
     },
   },
@@ -1911,7 +1932,7 @@ const EFFECTS = [
     text: 'withoutReuse(next, step))',
     replacement: 'next)',
     test: {
-      file: 'test/run/early-undo.test.ts',
+      file: 'test/activities/run/early-undo.system.test.ts',
       title: 'a replacement never reuses a delegate that is undone',
     },
   },
@@ -1920,7 +1941,10 @@ const EFFECTS = [
     file: 'src/core/event-log/undone.ts',
     text: '...listUndoneEarly(state), ',
     replacement: '',
-    test: { file: 'test/run/early-undo.test.ts', title: 'a fork does undone work again, and can undo it' },
+    test: {
+      file: 'test/activities/run/early-undo.system.test.ts',
+      title: 'a fork does undone work again, and can undo it',
+    },
   },
   {
     title: 'Temporal learns the result of a write soon',
@@ -1938,7 +1962,7 @@ const EFFECTS = [
     text: 'Number(own?.state) === STARTED',
     replacement: 'own !== undefined',
     test: {
-      file: 'test/server/deployment/call-gate.test.ts',
+      file: 'test/client/deployment/call-gate.system.test.ts',
       title: '%s reaches an attempt that sends no heartbeats',
     },
   },
@@ -1948,7 +1972,7 @@ const EFFECTS = [
     text: 'if (saved.length === 0) return request;',
     replacement: 'if (saved.length >= 0) return request;',
     test: {
-      file: 'test/features/thread/server/saved-facts.test.ts',
+      file: 'test/features/thread/saved-facts.system.test.ts',
       title: 'a random chat keeps its cache, and knows exactly the saved facts (seed %i)',
     },
   },
@@ -1978,7 +2002,7 @@ const EFFECTS = [
     text: 'dismissWaiting(client, target.id, inventory)',
     replacement: 'listStopped(client, inventory)',
     test: {
-      file: 'test/features/deletion/server/erase.test.ts',
+      file: 'test/features/deletion/erase.system.test.ts',
       title: 'a waiting turn keeps its calls, a job is stopped, and a queued message never runs',
     },
   },
@@ -1988,7 +2012,7 @@ const EFFECTS = [
     text: 'if (known === undefined || known.cadre === client.cadre) return known;',
     replacement: 'if (true) return known;',
     test: {
-      file: 'test/features/batch/server/batch-update.test.ts',
+      file: 'test/features/batch/batch-update.system.test.ts',
       title: 'only its own team continues a batch with the default id of 0.4.0',
     },
   },
@@ -1998,7 +2022,7 @@ const EFFECTS = [
     text: 'known?.cadre === this.client.cadre ? known : undefined',
     replacement: 'known',
     test: {
-      file: 'test/features/batch/server/batch-update.test.ts',
+      file: 'test/features/batch/batch-update.system.test.ts',
       title: 'only its own team continues a batch with the default id of 0.4.0',
     },
   },
@@ -2007,14 +2031,17 @@ const EFFECTS = [
     file: 'src/features/thread/worker/delegate-histories.ts',
     text: 'if (undone.includes(link.turn)) ',
     replacement: 'if (undone.length === 0) ',
-    test: { file: 'test/run/remembering.test.ts', title: 'it returns to the point before an undone turn' },
+    test: {
+      file: 'test/activities/run/remembering.system.test.ts',
+      title: 'it returns to the point before an undone turn',
+    },
   },
   {
     title: 'code never gets the silence of a model as a success',
     file: 'src/models/act.ts',
     text: 'attempt.isReadByModel === true && ',
     replacement: '',
-    test: { file: 'test/run/delegate-reports.test.ts', title: 'fails if it %s' },
+    test: { file: 'test/activities/run/delegate-reports.system.test.ts', title: 'fails if it %s' },
   },
   {
     title: 'an attempt stops if records of its calls are lost',
@@ -2032,7 +2059,7 @@ const EFFECTS = [
     text: "task.envelope(entry.step, 'undo', entry.agent)",
     replacement: "task.envelope(entry.step, 'undo')",
     test: {
-      file: 'test/run/replacement.test.ts',
+      file: 'test/activities/run/replacement.system.test.ts',
       title: 'is undone alone if its undo is retried after the replacement has completed',
     },
   },
@@ -2041,7 +2068,7 @@ const EFFECTS = [
     file: 'src/models/gate/write-rules.ts',
     text: 'if (hasBegun || !history?.isWrite || rights.repeatable) return undefined;',
     replacement: 'if (hasBegun || !history?.isWrite || rights) return undefined;',
-    test: { file: 'test/models/gate/writes.test.ts', title: 'gets the first result in %s' },
+    test: { file: 'test/models/gate/writes.system.test.ts', title: 'gets the first result in %s' },
   },
   {
     title: 'Regenerate does not repeat a write',
@@ -2049,7 +2076,7 @@ const EFFECTS = [
     text: 'return this.start.replacedWrites ?? [];',
     replacement: 'return [];',
     test: {
-      file: 'test/models/gate/writes.test.ts',
+      file: 'test/models/gate/writes.system.test.ts',
       title: 'does not run again after Regenerate, if %s makes it',
     },
   },
@@ -2058,7 +2085,7 @@ const EFFECTS = [
     file: 'src/models/gate/writes.ts',
     text: 'return key ?? makeToolCallKey(idempotencyKey, id);',
     replacement: 'return makeToolCallKey(idempotencyKey, id);',
-    test: { file: 'test/models/gate/writes.test.ts', title: 'keeps its idempotency key' },
+    test: { file: 'test/models/gate/writes.system.test.ts', title: 'keeps its idempotency key' },
   },
   {
     title: 'a delegate that has completed only some writes does not run again unasked',
@@ -2086,7 +2113,7 @@ const EFFECTS = [
     text: "['isUnanswered', 'hasUsedOnce']",
     replacement: "['isUnanswered']",
     test: {
-      file: 'test/models/gate/writes.test.ts',
+      file: 'test/models/gate/writes.system.test.ts',
       title: 'asks after Regenerate if it has used `once`',
     },
   },
@@ -2096,7 +2123,7 @@ const EFFECTS = [
     text: 'key: isOfSameKind ? key : undefined,',
     replacement: 'key: isOfSameKind ? undefined : key,',
     test: {
-      file: 'test/models/gate/sloppy-models.test.ts',
+      file: 'test/models/gate/sloppy-models.system.test.ts',
       title: 'a second try by %s keeps the idempotency key',
     },
   },
@@ -2105,28 +2132,31 @@ const EFFECTS = [
     file: 'src/models/gate/call-history.ts',
     text: 'this.source.parallelWrites !== true',
     replacement: 'this.source.parallelWrites === true',
-    test: { file: 'test/models/gate/writes.test.ts', title: 'wait for the write in %s' },
+    test: { file: 'test/models/gate/writes.system.test.ts', title: 'wait for the write in %s' },
   },
   {
     title: 'no write runs after a failed one of its answer',
     file: 'src/models/gate/gate.ts',
     text: '  refuseAfterFailure,',
     replacement: '',
-    test: { file: 'test/models/gate/writes.test.ts', title: 'skip the writes after %s' },
+    test: { file: 'test/models/gate/writes.system.test.ts', title: 'skip the writes after %s' },
   },
   {
     title: 'a no lasts',
     file: 'src/models/gate/gate.ts',
     text: '  refuseAfterNo,',
     replacement: '',
-    test: { file: 'test/models/gate/writes.test.ts', title: 'in %j leads to %i questions' },
+    test: { file: 'test/models/gate/writes.system.test.ts', title: 'in %j leads to %i questions' },
   },
   {
     title: 'a replacement asks before it repeats a write tool',
     file: 'src/models/gate/restart-rules.ts',
     text: "replaced && { kind: 'ask', reason: 'replacement', terms: MAY_REPEAT }",
     replacement: '(void replaced, undefined)',
-    test: { file: 'test/run/replacement.test.ts', title: 'asks a person before any other call' },
+    test: {
+      file: 'test/activities/run/replacement.system.test.ts',
+      title: 'asks a person before any other call',
+    },
   },
   {
     title: 'a replacement asks before it repeats a delegate',
@@ -2134,7 +2164,7 @@ const EFFECTS = [
     text: 'if (state.assignments === undefined) return added;',
     replacement: 'if (state.plan) return added;',
     test: {
-      file: 'test/run/replacement.test.ts',
+      file: 'test/activities/run/replacement.system.test.ts',
       title: 'asks a person before its replacement calls the same delegate with another input',
     },
   },
@@ -2143,7 +2173,7 @@ const EFFECTS = [
     file: 'src/activities/attempt/replaced-work.ts',
     text: "if (earlier.kind === 'fresh') continue;",
     replacement: 'if (earlier.kind) continue;',
-    test: { file: 'test/run/replacement.test.ts', title: 'asks a person, who answers %s' },
+    test: { file: 'test/activities/run/replacement.system.test.ts', title: 'asks a person, who answers %s' },
   },
   {
     title: 'a write that threw counts as an effect',
@@ -2209,7 +2239,7 @@ const EFFECTS = [
     text: 'if (output !== undefined) this.note',
     replacement: 'if (output === null) this.note',
     test: {
-      file: 'test/run/leader-trust.test.ts',
+      file: 'test/activities/run/leader-trust.system.test.ts',
       title: 'the %s gets marks only around the untrusted output, and cannot write',
     },
   },
@@ -2229,7 +2259,7 @@ const EFFECTS = [
     text: 'if (called === undefined) return parsed;',
     replacement: 'if (agent) return parsed;',
     test: {
-      file: 'test/run/replacement.test.ts',
+      file: 'test/activities/run/replacement.system.test.ts',
       title: 'fails the step if it does not match the schema of the called agent',
     },
   },
@@ -2286,7 +2316,7 @@ const EFFECTS = [
     text: 'leftovers: findLeftovers(state, step),',
     replacement: '',
     test: {
-      file: 'test/models/rules/people-and-chats.test.ts',
+      file: 'test/models/rules/people-and-chats.system.test.ts',
       title: 'the retry of a row of %s after %j ends with one of each',
     },
   },
@@ -2313,7 +2343,7 @@ const EFFECTS = [
     text: '>= LOWEST_HANDOFF_LIMIT',
     replacement: '>= Infinity',
     test: {
-      file: 'test/models/transcript/step-limits.test.ts',
+      file: 'test/models/loop/step-limits.test.ts',
       title: 'the 26th handoff fails the task with its cause, and the work is undone',
     },
   },
@@ -2323,7 +2353,7 @@ const EFFECTS = [
     text: 'idleCount + levels <= DEPTH_MAXIMUM',
     replacement: 'idleCount + levels <= Infinity',
     test: {
-      file: 'test/models/transcript/step-limits.test.ts',
+      file: 'test/models/loop/step-limits.test.ts',
       title: '%i agents that only pass a message on must answer after five handoffs',
     },
   },
@@ -2333,7 +2363,7 @@ const EFFECTS = [
     text: 'if (!showsActivity) return;',
     replacement: 'void showsActivity;',
     test: {
-      file: 'test/features/thread/http/chat.test.ts',
+      file: 'test/features/thread/http/chat.system.test.ts',
       title: 'parallel delegates have separate parts, and one without the option has none',
     },
   },
@@ -2343,7 +2373,7 @@ const EFFECTS = [
     text: 'value, writable: true,',
     replacement: 'value, enumerable: true, writable: true,',
     test: {
-      file: 'test/features/thread/http/chat.test.ts',
+      file: 'test/features/thread/http/chat.system.test.ts',
       title: 'the context of a stored answer is readable, but not in its JSON',
     },
   },
@@ -2360,7 +2390,7 @@ const EFFECTS = [
     text: "'RequiredCallRefused',",
     replacement: '',
     test: {
-      file: 'test/models/rules/people-and-chats.test.ts',
+      file: 'test/models/rules/people-and-chats.system.test.ts',
       title: 'a refused required call ends %s without another question or agent',
     },
   },
@@ -2370,7 +2400,7 @@ const EFFECTS = [
     text: 'tools.throwIfOutOfReach?.();',
     replacement: '',
     test: {
-      file: 'test/models/rules/people-and-chats.test.ts',
+      file: 'test/models/rules/people-and-chats.system.test.ts',
       title: 'a refused required call ends %s without another question or agent',
     },
   },
@@ -2380,7 +2410,7 @@ const EFFECTS = [
     text: 'new TemporalBoards(options.client, options.stopping)',
     replacement: 'new TemporalBoards(options.client, new (globalThis as any).AbortController().signal)',
     test: {
-      file: 'test/server/board/crashes.test.ts',
+      file: 'test/activities/board/crashes.system.test.ts',
       title: 'a step can post while its only worker stops',
     },
   },
@@ -2420,7 +2450,7 @@ const EFFECTS = [
     text: "refuseUnknownOptions<CancelOptions>('task.cancel', options, { step: true });",
     replacement: '',
     test: {
-      file: 'test/run/interruptions.test.ts',
+      file: 'test/activities/run/interruptions.system.test.ts',
       title: 'refuses wrong arguments, a pivot and the steps after it, and changes nothing',
     },
   },
@@ -2443,7 +2473,7 @@ const PATTERNS = [
     text: 'if (lost !== undefined) throw lost.error;',
     replacement: '',
     test: {
-      file: 'test/server/saga/own-sagas/own-sagas.test.ts',
+      file: 'test/workflows/saga/own-sagas/own-sagas.system.test.ts',
       title: 'a failed step that was not awaited at the end of the code fails the workflow',
     },
   },
@@ -2453,7 +2483,7 @@ const PATTERNS = [
     text: 'const next = began ? withAttempt(state, step, put) : state;',
     replacement: 'const next = state;',
     test: {
-      file: 'test/server/breaker/breaker.test.ts',
+      file: 'test/workflows/breaker/real-server.system.test.ts',
       title:
         'a step that waits after an attempt is undone with an unknown outcome when the saga is cancelled',
     },
@@ -2464,7 +2494,7 @@ const PATTERNS = [
     text: 'return this.standsInFor.get(fallback) === listed;',
     replacement: 'return true;',
     test: {
-      file: 'test/run/votes.test.ts',
+      file: 'test/activities/run/votes.system.test.ts',
       title: 'one fallback does not complete a required quorum for two voters',
     },
   },
@@ -2473,7 +2503,10 @@ const PATTERNS = [
     file: 'src/activities/election/arbitrate.ts',
     text: 'rule !== undefined && requiresQuorum(rule)',
     replacement: 'rule?.requireQuorum === true',
-    test: { file: 'test/run/votes.test.ts', title: 'a vote fails if it misses the quorum that it names' },
+    test: {
+      file: 'test/activities/run/votes.system.test.ts',
+      title: 'a vote fails if it misses the quorum that it names',
+    },
   },
   {
     title: 'refusal: an unknown option throws',
@@ -2481,7 +2514,7 @@ const PATTERNS = [
     text: 'if (message !== undefined) throw',
     replacement: "if (message === '') throw",
     test: {
-      file: 'test/client/unknown-options.test.ts',
+      file: 'test/client/unknown-options.system.test.ts',
       title: 'a visitor with a misspelt `readOnly` cannot write',
     },
   },
@@ -2491,7 +2524,7 @@ const PATTERNS = [
     text: 'if (position === undefined) continue;',
     replacement: 'if (position !== 0) continue;',
     test: {
-      file: 'test/features/batch/server/batch-update.test.ts',
+      file: 'test/features/batch/batch-update.system.test.ts',
       title: 'a changed file is refused if an earlier batch has standing work for one of its rows',
     },
   },
@@ -2501,7 +2534,7 @@ const PATTERNS = [
     text: '...before.budget.given, ...options.budget',
     replacement: '...options.budget',
     test: {
-      file: 'test/features/batch/server/batch-update.test.ts',
+      file: 'test/features/batch/batch-update.system.test.ts',
       title: 'a continued batch keeps each limit until a start changes it',
     },
   },
@@ -2511,7 +2544,7 @@ const PATTERNS = [
     text: 'if (count > 0) last = record;',
     replacement: 'if (count < 0) last = record;',
     test: {
-      file: 'test/features/batch/client/batch-rows.test.ts',
+      file: 'test/features/batch/client/batch-rows.system.test.ts',
       title: '%s with %j is refused with the place',
     },
   },
@@ -2521,7 +2554,7 @@ const PATTERNS = [
     text: "deleteThreads ? 'delete' : 'undecided'",
     replacement: "'delete'",
     test: {
-      file: 'test/features/deletion/server/thread-races.test.ts',
+      file: 'test/features/deletion/thread-races.system.test.ts',
       title: 'prune deletes nothing if it would delete a thread without `deleteThreads`',
     },
   },
@@ -2531,7 +2564,7 @@ const PATTERNS = [
     text: 'if (readOnly === undefined) return;',
     replacement: 'if (readOnly !== null) return;',
     test: {
-      file: 'test/features/evaluation/server/evaluation.test.ts',
+      file: 'test/features/evaluation/evaluation.system.test.ts',
       title: 'without `allowWrites`, no row runs: %s',
     },
   },
@@ -2541,7 +2574,7 @@ const PATTERNS = [
     text: 'unread.set(id, result);',
     replacement: 'unread.delete(id);',
     test: {
-      file: 'test/features/map/local.test.ts',
+      file: 'test/features/map/local.system.test.ts',
       title: 'fails and undoes a task that reads %s of its result',
     },
   },
@@ -2551,7 +2584,7 @@ const PATTERNS = [
     text: "first?.epoch ?? ''",
     replacement: "first?.number ?? ''",
     test: {
-      file: 'test/models/mcp/mcp-sessions.test.ts',
+      file: 'test/models/mcp/mcp-sessions.system.test.ts',
       title: 'a thread that starts again after its deletion gets a new session',
     },
   },
@@ -2561,7 +2594,7 @@ const PATTERNS = [
     text: 'return endedAt === Infinity ? { found } : { found, isComplete: true };',
     replacement: 'return { found, isComplete: true };',
     test: {
-      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      file: 'test/client/team-record/earlier-knowledge.system.test.ts',
       title: 'a tenant waits for a name that a pinned task of an old version saves after the upgrade',
     },
   },
@@ -2571,7 +2604,7 @@ const PATTERNS = [
     text: 'record.tookOverAt ?? createdAt',
     replacement: 'createdAt',
     test: {
-      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      file: 'test/client/team-record/earlier-knowledge.system.test.ts',
       title: 'a name that old workers first write while a new one waits is an earlier name',
     },
   },
@@ -2581,7 +2614,7 @@ const PATTERNS = [
     text: 'return hasBegun;',
     replacement: 'return false;',
     test: {
-      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      file: 'test/client/team-record/earlier-knowledge.system.test.ts',
       title: 'a task that an old worker has begun after the creation of the record prevents a copy',
     },
   },
@@ -2601,7 +2634,7 @@ const PATTERNS = [
     text: 'row.hasTenantKnowledge === undefined;',
     replacement: 'row.row < 0;',
     test: {
-      file: 'test/server/crdt/tenants.test.ts',
+      file: 'test/workflows/crdt/tenants.system.test.ts',
       title: "the task of a row uses the team's knowledge only if a worker of 0.7.0 has started it",
     },
   },
@@ -2611,7 +2644,7 @@ const PATTERNS = [
     text: '(await hasUnversionedWorkers(client, cadre)) ? Infinity : Date.now()',
     replacement: 'Date.now()',
     test: {
-      file: 'test/server/team-record/earlier-knowledge.test.ts',
+      file: 'test/client/team-record/earlier-knowledge.system.test.ts',
       title:
         'a name that an old worker without a version writes next to the first version is an earlier name',
     },
@@ -2622,7 +2655,7 @@ const PATTERNS = [
     text: 'to.length === 0 ||',
     replacement: 'to.length >= 0 ||',
     test: {
-      file: 'test/server/crdt/tenants.test.ts',
+      file: 'test/workflows/crdt/tenants.system.test.ts',
       title: 'a copy to one tenant leaves the tasks of the others waiting',
     },
   },
@@ -2632,7 +2665,7 @@ const PATTERNS = [
     text: 'if (acceptsChanges(options)) throw',
     replacement: 'if (!options) throw',
     test: {
-      file: 'test/features/batch/server/batch-update.test.ts',
+      file: 'test/features/batch/batch-update.system.test.ts',
       title: '%j starts no new batch',
     },
   },
@@ -2642,7 +2675,7 @@ const PATTERNS = [
     text: 'places.length > 0',
     replacement: 'places.length < 0',
     test: {
-      file: 'test/features/batch/client/batch-rows.test.ts',
+      file: 'test/features/batch/client/batch-rows.system.test.ts',
       title: 'a workbook with %s is refused',
     },
   },
@@ -2662,7 +2695,7 @@ const PATTERNS = [
     text: 'isReplaced && ONLY_ONCE.includes(flag)',
     replacement: "isReplaced && ONLY_ONCE.includes('')",
     test: {
-      file: 'test/cli/usage.test.ts',
+      file: 'test/cli/usage.system.test.ts',
       title: 'a second --budget is refused, because it would remove the first limit',
     },
   },
@@ -2672,7 +2705,7 @@ const PATTERNS = [
     text: 'flags.allowWrites === true',
     replacement: 'true',
     test: {
-      file: 'test/features/evaluation/cli/writes.test.ts',
+      file: 'test/features/evaluation/cli/writes.system.test.ts',
       title: 'the task %s is refused before a row runs',
     },
   },
@@ -2682,7 +2715,7 @@ const PATTERNS = [
     text: 'outcome.term < state.term',
     replacement: 'outcome.term < 0',
     test: {
-      file: 'test/server/election/leader-work.test.ts',
+      file: 'test/workers/election/leader-work.system.test.ts',
       title: 'from a lower term than the task has seen is discarded and repeated',
     },
   },
@@ -2692,7 +2725,7 @@ const PATTERNS = [
     text: "options.roles?.includes('leader') === true",
     replacement: "options.roles?.includes('leader') === false",
     test: {
-      file: 'test/server/election/sleep.test.ts',
+      file: 'test/workers/election/sleep.system.test.ts',
       title: 'gets the latest term, and does not wake the election',
     },
   },
@@ -2702,7 +2735,7 @@ const PATTERNS = [
     text: 'const workflowId = electionId(cadre);',
     replacement: 'const workflowId = electionId(`${cadre}-other`);',
     test: {
-      file: 'test/server/election/encrypted.test.ts',
+      file: 'test/workers/election/encrypted.system.test.ts',
       title:
         'a leader reports a higher term and a sleep in clear text, also after the SDK has given its term up',
     },
@@ -2713,7 +2746,7 @@ const PATTERNS = [
     text: "if (admission.kind === 'refused') throw refusalError(key, admission, attempt);",
     replacement: "if (admission.kind === 'refused') return work();",
     test: {
-      file: 'test/server/breaker/breaker.test.ts',
+      file: 'test/workflows/breaker/real-server.system.test.ts',
       title: 'with `fail`, the step fails as BreakerOpen, and nothing is undone for it',
     },
   },

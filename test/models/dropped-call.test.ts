@@ -6,7 +6,7 @@ import type { LoopState } from '../../src/storage/transcript/entries';
 import type { ScriptedReply } from '../../src/testing/scripted-model';
 import { watchDroppedCalls } from '../../src/models/loop/dropped-call';
 import { StepTranscript } from '../../src/models/loop/transcript';
-import { DOWN, attemptsOfEachTest, calling, inOrder } from './transcript/attempts';
+import { DOWN, attemptsOfEachTest, calling, inOrder } from './loop/attempts';
 
 type DroppedCalls = { watchDroppedCalls: typeof watchDroppedCalls };
 

@@ -1,4 +1,4 @@
-// Settings per request, in single attempts. `test/features/thread/server/prepare.test.ts` has the cases with a server.
+// Settings per request, in single attempts. `test/features/thread/prepare.system.test.ts` has the cases with a server.
 import { z } from 'zod';
 import { defineTeam, modelAgent } from '../../src';
 import type { AnyAgent } from '../../src/activities/define-agent';

@@ -12,7 +12,7 @@ import { teamHash } from '../../src/workers/hashes/team-hash';
 import { agent } from '../support/agents';
 import { TemporaryFolder } from '../support/temporary-folder';
 import { callScripted, modelOfFile } from './scripted';
-import { png } from '../files/samples';
+import { png } from './file-names/samples';
 import { UNTRUSTED_RULE, untrusted } from '../../src/util/untrusted';
 import type { ModelAgentDefinition } from '../../src/models/model-definition';
 import { REFUSE_ALL } from '../support/refuse-all';

@@ -32,7 +32,7 @@ test.each([
 ] as const)('%s, leaves no process behind', async (_title, script, signal, names) => {
   const config = folder.write(
     'jest.config.js',
-    `const { testEnvironment, transform } = require(${JSON.stringify(join(ROOT, 'jest.config.js'))});
+    `const { testEnvironment, transform } = require(${JSON.stringify(join(ROOT, 'jest.config.js'))}).projects[0];
      module.exports = {
        testEnvironment: testEnvironment.replace('<rootDir>', ${JSON.stringify(ROOT)}),
        transform: { '\\\\.ts$': [${JSON.stringify(require.resolve('@swc/jest'))}, Object.values(transform)[0][1]] },

@@ -1,4 +1,4 @@
-/** Custom workflows with sagas, for `own-saga.test.ts`. */
+/** Custom workflows with sagas, for `own-saga.system.test.ts`. */
 import {
   ApplicationFailure,
   condition,

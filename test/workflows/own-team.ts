@@ -1,4 +1,4 @@
-/** Agents for `own-saga.test.ts`. */
+/** Agents for `own-saga.system.test.ts`. */
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineAgent } from '../../src/activities/define-agent';

@@ -1,4 +1,4 @@
-/** Task that needs the values of outputs, for `tasks.test.ts`. */
+/** Task that needs the values of outputs, for `tasks.system.test.ts`. */
 import { Saga } from '../../src/workflows';
 
 export * from '../../src/workflows';

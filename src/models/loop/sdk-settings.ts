@@ -1,6 +1,6 @@
 /**
  * Classifies each setting of a `ToolLoopAgent` and each field of a tool.
- * `test/models/differential/settings.test-d.ts` fails when the SDK gains one that is missing here.
+ * `test/models/sdk-agent/settings.test-d.ts` fails when the SDK gains one that is missing here.
  */
 import type { ToolLoopAgentSettings, ToolSet } from 'ai';
 import { CadreError } from '../../core/errors/failures';

@@ -1,4 +1,4 @@
-// Rarer cases of the rule that a text's author decides its trust. `test/server/trust` has the table of paths.
+// Rarer cases of the rule that a text's author decides its trust. `test/access/trust` has the table of paths.
 import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { type AnyAgent, defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';

@@ -1,6 +1,6 @@
 // `cadre cancel --step`, with a real server and a worker that is killed.
 import { join } from 'node:path';
-import { stepIs } from '../../run/stage';
+import { stepIs } from '../../activities/run/stage';
 import { ROOT } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 

@@ -1,5 +1,5 @@
 // Unit tests of a breaker's projection for updates without an answer. A real server answers every accepted
-// update: see test/server/event-log/fleet-breakers.long.test.ts.
+// update: see test/client/event-log/fleet-breakers.long.test.ts.
 import { BreakerProjection } from '../../../src/core/breaker/breaker-projection';
 import { BREAKER_DEFAULTS } from '../../../src/core/breaker/settings';
 import type { HistoryFact } from '../../../src/core/event-log/history-facts';

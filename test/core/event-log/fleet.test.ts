@@ -1,5 +1,5 @@
 // Unit tests of the state of a whole team, from facts as the history reader returns them.
-// test/server/event-log/fleet.long.test.ts uses a real server.
+// test/client/event-log/fleet.long.test.ts uses a real server.
 import type { HistoryFact } from '../../../src/core/event-log/history-facts';
 import { type CutSignals, WorkflowCut, cutSignals } from '../../../src/core/event-log/fleet';
 import { BUDGET_WORKFLOW } from '../../../src/core/naming/names';

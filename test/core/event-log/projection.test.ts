@@ -1,5 +1,5 @@
 // Unit tests of a task's events, from facts as the history reader returns them.
-// test/server/task/task-projection.test.ts uses real histories.
+// test/workflows/task/task-projection.system.test.ts uses real histories.
 import type { HistoryFact } from '../../../src/core/event-log/history-facts';
 import { TaskProjection } from '../../../src/core/event-log/projection';
 import { step } from '../../support/agents';

@@ -3,7 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { z } from 'zod';
 import { defineTask, mappedRows, modelAgent, readRows, step } from '../../../src';
 import type { RunContext } from '../../../src/activities/run/run-context';
-import { book, mail } from '../../run/stage';
+import { book, mail } from '../../activities/run/stage';
 import { agent } from '../../support/agents';
 
 export const eachRow = { run: (_item: unknown, _context: RunContext): unknown => undefined };

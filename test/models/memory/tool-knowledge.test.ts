@@ -1,4 +1,4 @@
-// Tools that read and write knowledge, and the options of memory. test/server/crdt/users.test.ts has threads.
+// Tools that read and write knowledge, and the options of memory. test/workflows/crdt/users.system.test.ts has threads.
 import { z } from 'zod';
 import {
   type AnyAgent,

@@ -6,7 +6,7 @@ import { wrapLanguageModel } from 'ai';
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import type { ScriptedAnswer, ScriptedReply } from '../../../src/testing/scripted-model';
-import { DOWN, attemptsOfEachTest, calling, inOrder, resultsIn } from '../transcript/attempts';
+import { DOWN, attemptsOfEachTest, calling, inOrder, resultsIn } from '../loop/attempts';
 
 const step = attemptsOfEachTest();
 const access = () => ({

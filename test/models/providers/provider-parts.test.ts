@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { defineAgent, modelAgent } from '../../../src';
 import { answerStream } from '../../../src/models/frameworks/answer-stream';
 import { loadSdk } from '../../support/sdk-versions';
-import { attemptsOfEachTest, inOrder } from '../transcript/attempts';
+import { attemptsOfEachTest, inOrder } from '../loop/attempts';
 
 const step = attemptsOfEachTest();
 const COMMON = { name: 'desk', description: 'Helps' };

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import { untrusted } from '../../../src/util/untrusted';
 import { callScripted, modelOfFile } from '../scripted';
-import { inOrder, resultsIn } from '../transcript/attempts';
+import { inOrder, resultsIn } from '../loop/attempts';
 
 const server = modelOfFile();
 const [GPT, CLAUDE] = ['gpt-6-luna', 'claude-haiku-5-5'];

@@ -1,4 +1,4 @@
-// Which work is unfinished, on every path of a task. `unfinished-turns.test.ts` has chats, jobs and people.
+// Which work is unfinished, on every path of a task. `unfinished-turns.system.test.ts` has chats, jobs and people.
 import { z } from 'zod';
 import { type AnyAgent, defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { isClearYes } from '../../../src/models/rules/recovery-question';

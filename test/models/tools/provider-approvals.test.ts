@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { modelAgent } from '../../../src/models/model-agent';
 import { loadSdk } from '../../support/sdk-versions';
-import { attemptsOfEachTest, inOrder } from '../transcript/attempts';
+import { attemptsOfEachTest, inOrder } from '../loop/attempts';
 import { imitateHostedMcp } from './hosted-mcp';
 
 const step = attemptsOfEachTest();

@@ -1,4 +1,4 @@
-// Logins to a scripted server, which needs no PostgreSQL. tls.test.ts uses a real one.
+// Logins to a scripted server, which needs no PostgreSQL. tls.system.test.ts uses a real one.
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { parsePostgresAddress } from '../../../src/storage/postgres/address';

@@ -15,7 +15,7 @@ import type { Step } from '../../../../src/core/task/plan';
 import { Replica } from '../../../../src/knowledge';
 import { TeamApi } from '../../../../src/features/workbench/server/team-api';
 import { type PageServer, servePage } from '../../../../src/features/workbench/server/serve-page';
-import { png } from '../../../files/samples';
+import { png } from '../../../models/file-names/samples';
 import { checkAccessible } from '../../../support/accessible';
 import { agent, step } from '../../../support/agents';
 import { browserTest, useBrowser } from '../../../support/browser';
