@@ -14,7 +14,7 @@ export function listStepMessages({ content, response }: Answer): ModelMessage[] 
   if (failed.length === 0) return response.messages;
   const invalid = content.flatMap((part) => (part.type === 'tool-call' && part.invalid ? [part.error] : []));
   // Some servers give several calls one id, so the SDK's text identifies an error.
-  const errors = [...invalid, ...failed.map(({ error }) => error)].filter(Error.isError);
+  const errors = [...invalid, ...failed.map(({ error }) => error)].filter((error) => Error.isError(error));
   const texts = new Map(errors.map((error) => [String(error), describeError(error)]));
   return response.messages.map((message) => {
     if (message.role !== 'tool') return message;

@@ -5,8 +5,8 @@ import type { AiTool, BrowserOutput } from './tool-types';
 
 export function isBrowserTool(tool: AiTool): boolean {
   // Providers of AI SDK 6 do not say who runs their tools.
-  const isOfProvider = tool.type === 'provider' && Reflect.get(tool, 'isProviderExecuted') !== false;
-  return tool.execute === undefined && !isOfProvider;
+  const { isProviderExecuted = tool.type === 'provider' } = tool;
+  return tool.execute === undefined && !isProviderExecuted;
 }
 
 export function isRunByProvider(tool: AiTool): boolean {

@@ -11,6 +11,6 @@ export function refuseOtherReleases(agents: readonly AnyAgent[]): void {
   if (agent === undefined) return;
   throw new CadreError(
     'ConfigInvalid',
-    `Expected the agent "${agent.name}" to come from the same release of Cadre as its worker, got another release. Start the worker with the project's own copy (npx cadre worker), and keep one version; npm ls cadre lists them`,
+    `Expected the agent "${agent.name}" to come from the same release of Cadre as its worker, got another release. Start the worker with the project's own copy (npx --no-install cadre worker), and keep one version; npm ls cadre lists them`,
   );
 }
