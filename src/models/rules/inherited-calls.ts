@@ -46,7 +46,7 @@ export async function restoreCounts(conversation: Conversing<unknown>): Promise<
   if (transcript.state.hasUncountedCalls)
     throw new CadreError(
       'WorkIncomplete',
-      'A release before 0.5.0 began this step and did not count its calls, so `calls` and `check` cannot apply. Let such steps end before you add these options',
+      'An earlier release began this step and did not count its calls, so `calls` and `check` cannot apply. Let such steps end before you add these options',
     );
   // The retry of a row goes back to its first undone call. Later writes without `compensate` have stayed.
   const dropped = await readRemainingCalls(await transcript.listDroppedTries(), (key) =>

@@ -1,4 +1,5 @@
 /** Follows the setting `toolApproval` of a `ToolLoopAgent`. The SDK would end its loop at an approval, so Cadre asks instead. */
+import { CadreError } from '../../core/errors/failures';
 import { isRecord } from '../../core/values/json';
 
 /** The argument of a general `toolApproval` function. */
@@ -67,6 +68,12 @@ export class SdkApprovals {
       ({ toolCall }) => toolCall.toolCallId === toolCallId && toolCall.toolName === name,
     );
     const [asked] = index < 0 ? [] : this.asked.splice(index, 1);
+    // The SDK asks about every call. If a release stopped doing so, the call must not run unchecked.
+    if (asked === undefined && this.hasRule(name))
+      return () =>
+        Promise.reject(
+          new CadreError('ConfigInvalid', `The AI SDK has not run \`toolApproval\` for the tool ${name}`),
+        );
     return asked?.decide;
   }
 

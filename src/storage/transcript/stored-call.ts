@@ -1,4 +1,4 @@
-/** The stored form of an ended call, with its decoder and its encoder. No other code interprets these flags. */
+/** The stored form of an ended call, with its decoder and its encoder. No rule reads these flags. */
 import {
   type CallOutcome,
   type LeftEffect,

@@ -1,4 +1,5 @@
 /** Lists the writes that stay from the turns that a new one replaces, so that the gate does not let it repeat them. */
+import { classifyCall } from '../../../core/delegation/classify-call';
 import { type TaskEffect, listEffects } from '../../../client/task/effects';
 import { callersOf } from '../../../core/delegation/call-tree';
 import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
@@ -61,7 +62,8 @@ async function describeWrite(
     const record = (await journal.recall(entry.call))?.result;
     const key = entry.use.key ?? makeToolCallKey(journal.action, entry.use.id);
     // The key protects neither a call that an MCP server has not answered, nor the effects of `once` in another turn.
-    const isUnknown = ['isUnanswered', 'hasUsedOnce'].some((field) => valueAt(record, [field]) === true);
+    const recorded = classifyCall({ result: record });
+    const isUnknown = recorded.kind === 'unanswered' || (recorded.kind === 'failed' && recorded.hasUsedOnce);
     return {
       identity: identifyToolCall(agent, entry.use.id),
       outcome: isUnknown ? 'unknown' : outcome,
