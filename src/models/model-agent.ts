@@ -35,7 +35,7 @@ import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
 import type { WithWorkspace } from '../core/values/stored-folder';
-import { callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
+import { WORKSPACE_TOOLS, callLimitOf, readWorkspace, withWorkspaceSchema } from './workspace/options';
 import { readMemoryField } from './memory/user-memory';
 import { markBuiltIn } from '../activities/definition/built-in-mark';
 import { JobTools } from './jobs/job-tools';
@@ -207,6 +207,7 @@ export function modelAgent<Input, Output>(
     option === undefined
       ? undefined
       : readWorkspace(definition.name, option, [...toolNames, ...delegates.keys()]);
+  factory.checkAddedTools?.([...delegates.keys(), ...jobs.steps.keys(), ...(space ? WORKSPACE_TOOLS : [])]);
   const returned = (space ? withWorkspaceSchema(output) : (output ?? ANYTHING)) as StandardSchemaV1<
     unknown,
     Output

@@ -1,4 +1,5 @@
 import type { Amount, ModelUsage } from '../../core/budget/usage';
+import type { PromptMessage } from '../../core/prompts/prompt-message';
 import type { CallJournal } from '../../storage/calls/call-journal';
 import type { TranscriptFields } from '../../storage/transcript/entries';
 import type { Call } from './call';
@@ -9,8 +10,11 @@ export interface PlacedCall<Result> extends Call<Result> {
   /** If true, `run` gets its reservation only if a budget applies. */
   readonly hasOwnLimit?: true;
   readonly placed?: Placed | undefined;
-  /** Returns the forms that `request` may have had in an earlier attempt. A call that has begun as one of them keeps its key. */
-  readonly listEarlierRequests?: () => readonly unknown[];
+  /**
+   * Returns the forms that `request` may have had in an earlier attempt. A call that has begun as one of them keeps its
+   * key. `prompts`: those of the stored calls that this attempt has not made.
+   */
+  readonly listEarlierRequests?: (prompts: readonly (readonly PromptMessage[])[]) => readonly unknown[];
   /**
    * Resolves when a write waits for nothing else. Only then is Temporal asked whether it may begin.
    * If it rejects, a write or a call with `runsAsStep` is marked as never begun.

@@ -41,7 +41,7 @@ import { CallKeys } from './call-keys';
 import type { Charge } from './charge';
 import { ConcurrentCalls, type ConcurrentCallsOptions } from './concurrent-calls';
 import { changedDecision, repeatedDecisions } from './repeated-calls';
-import { packPrompt } from '../../core/prompts/sent-prompts';
+import { packPrompt, readPrompts } from '../../core/prompts/sent-prompts';
 import { type CallStore, openCallStore } from '../../storage/calls/call-places';
 import type { OwnerNote } from '../../storage/owner-folder';
 import type { RecordCache } from '../../storage/calls/record-cache';
@@ -161,9 +161,12 @@ export class AttemptCalls implements RecordedCalls {
     const { journal, keys } = this;
     if (call.listEarlierRequests === undefined || call.placed || journal.countTries(key) > 0)
       return undefined;
+    const isLeft = ({ kind, call: other }: CallEntry): boolean => kind === 'model' && !keys.has(other);
     // Each form costs a hash of the whole prompt.
-    if (journal.begun.every((entry) => entry.kind !== 'model' || keys.has(entry.call))) return undefined;
-    const forms = call.listEarlierRequests().map((request) => ({ ...call, request }));
+    if (!journal.begun.some(isLeft)) return undefined;
+    const prompts = readPrompts(journal.begun);
+    const left = journal.begun.flatMap((entry, index) => (isLeft(entry) ? [prompts[index] ?? []] : []));
+    const forms = call.listEarlierRequests(left).map((request) => ({ ...call, request }));
     return keys.takeOther(key, forms, (other) => journal.countTries(other) > 0);
   }
 

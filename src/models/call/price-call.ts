@@ -27,7 +27,7 @@ import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
 import { deliverFiles } from '../pictures/deliver-files';
 import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../cost/prices';
 import { cachesForAnHour } from '../providers/prompt-caching';
-import { listVersion6Requests } from '../providers/recorded-form';
+import { listVersion6Requests, selectPrompts } from '../providers/recorded-form';
 import { omitConvertedOutput } from '../schemas/converted-output';
 import type { OnPiece } from '../streams/streamed';
 import { countOutputBytes, estimateAborted } from './aborted-call';
@@ -90,7 +90,10 @@ export function priceCall(
     kind: 'model',
     name,
     request: identify(params),
-    listEarlierRequests: () => listVersion6Requests(params).map(identify),
+    listEarlierRequests: (prompts) =>
+      [[], ...selectPrompts(params, prompts)]
+        .flatMap((sent) => listVersion6Requests(params, sent))
+        .map(identify),
     reserves: { ...reserveForAll(most, models), ...markUnpriced(models, own) },
     ...(hasMiddleware && { hasOwnLimit: true }),
     reservesLess: (asked, short) => smallerReservation(asked, short, most, models),

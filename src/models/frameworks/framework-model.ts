@@ -57,7 +57,7 @@ export function frameworkModel(
         const identified: PlacedCall<Result> = {
           ...call,
           request: stableRequest(call.request),
-          listEarlierRequests: () => call.listEarlierRequests?.().map(stableRequest) ?? [],
+          listEarlierRequests: (prompts) => call.listEarlierRequests?.(prompts).map(stableRequest) ?? [],
         };
         return guarded.run(identified);
       },

@@ -41,6 +41,8 @@ export interface LoopFactory {
   /** True if the `prompt` function may return system messages. */
   readonly allowsSystem?: boolean;
   readonly toolSteps: ReadonlyMap<string, AnyAgent>;
+  /** Gets the names of the tools for delegates, jobs and the workspace. Throws ConfigInvalid. */
+  readonly checkAddedTools?: (names: readonly string[]) => void;
   /** `delegates`: the names of their tools. */
   readonly open: (
     context: AgentContext,

@@ -86,7 +86,7 @@ export function readAgentClass(
 function refuseVersion6(name: string): CadreError {
   return new CadreError(
     'ConfigInvalid',
-    `Expected \`agent\` of agent "${name}" to be a ToolLoopAgent of AI SDK 7, got one of AI SDK 6. Run \`npm install ai@7\` and \`npx @ai-sdk/codemod v7\`. Its open steps then continue`,
+    `Expected \`agent\` of agent "${name}" to be a ToolLoopAgent of AI SDK 7, got one of AI SDK 6. Run \`npm install ai@7\`, and follow the AI SDK's migration guide. Its open steps then continue`,
   );
 }
 

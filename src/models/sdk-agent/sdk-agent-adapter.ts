@@ -39,7 +39,7 @@ import { RunListeners, sumUsage } from './run-listeners';
 import { SdkTelemetry } from './sdk-telemetry';
 import { StepHistory } from './step-history';
 import { type StopConditions, limitByStepCount, readStopConditions } from './stop-conditions';
-import { checkTimeLimits, toRunTimeout, withTimeLimit } from './time-limits';
+import { checkPreparedLimits, toRunTimeout, withTimeLimit } from './time-limits';
 import { ToolSearch } from './tool-search';
 
 interface AdapterSetup {
@@ -116,7 +116,7 @@ class SdkAgentRun implements RunAdapter {
     const prepared = await prepareCall(conversation, options, this.hookModels, isAnswered);
     const { settings, head } = prepared;
     checkToolSteps(toolSteps?.keys() ?? [], conversation.settings, settings);
-    checkTimeLimits(conversation, settings);
+    checkPreparedLimits(conversation, settings);
     const isChanged = prepared.isChanged || this.hasChangedQuote;
     this.call = { settings, head, isChanged, ...readStopConditions(settings) };
     if (conversation.followsStepCount)

@@ -41,39 +41,58 @@ export function toRunTimeout(timeout: Timeout, elapsedMs: number): Timeout {
   return totalMs === undefined ? rest : { ...rest, totalMs: Math.max(0, Math.ceil(totalMs - elapsedMs)) };
 }
 
-/** `settings`: the result of `prepareCall`. Throws ConfigInvalid. */
-export function checkTimeLimits(conversation: Conversing<unknown>, settings: LoopSettings): void {
-  const { timeout, tools = {} } = settings;
-  const { delegation, toolSteps, tools: run } = conversation;
-  const refuse = (limit: Limit | undefined, reason: string): void => {
-    if (limit !== undefined) throw refuseField(run.agent, limit.field, reason);
-  };
+/** The calls that run outside the loop, by their tools' names. */
+interface OutsideCalls {
+  /** Delegates, and the tools that Cadre adds for jobs and workspaces. */
+  readonly added: readonly string[];
+  /** The user's tools with `compensate`. */
+  readonly steps: readonly string[];
+}
+
+/** Throws ConfigInvalid. It runs at the definition too, so that a deployment fails before an open task does. */
+export function checkTimeLimits(agent: string, timeout: Timeout, { added, steps }: OutsideCalls): void {
   // A handoff ends the loop, so no limit is about the agent that takes over.
-  const delegates = Object.keys(delegation?.tools ?? {}).filter(
-    (name) => !name.startsWith(makeToolName('', true)),
-  );
-  const added = Object.entries(tools)
-    .filter(([name, tool]) => ADDED_TOOL in tool && (toolSteps?.has(name) || run.workspace?.has(name)))
-    .map(([name]) => name);
-  for (const name of [...delegates, ...added])
-    refuse(
+  for (const name of added.filter((one) => !one.startsWith(makeToolName('', true))))
+    refuseLimit(
+      agent,
       findToolLimit(name, timeout) ?? findLoopLimit(timeout),
       `it cannot stop ${name}, which Cadre runs outside the loop. Limit the other tools in \`timeout.tools\`, and the agents in their \`policy\``,
     );
-  for (const name of Object.keys(tools).filter((one) => toolSteps?.has(one))) {
-    refuse(
+  for (const name of steps)
+    refuseLimit(
+      agent,
       findLoopLimit(timeout),
       `it cannot stop ${name}, because a tool with \`compensate\` runs as a separate step. Use \`timeout.toolMs\`, and \`policy\` of the model agent`,
     );
+}
+
+/** `settings`: the result of `prepareCall`. Throws ConfigInvalid. */
+export function checkPreparedLimits(conversation: Conversing<unknown>, settings: LoopSettings): void {
+  const { timeout, tools = {} } = settings;
+  const { delegation, toolSteps, tools: run } = conversation;
+  const ofCadre = Object.entries(tools)
+    .filter(([name, tool]) => ADDED_TOOL in tool && (toolSteps?.has(name) || run.workspace?.has(name)))
+    .map(([name]) => name);
+  const steps = Object.keys(tools).filter((one) => toolSteps?.has(one));
+  checkTimeLimits(run.agent, timeout, {
+    added: [...Object.keys(delegation?.tools ?? {}), ...ofCadre],
+    steps,
+  });
+  for (const name of steps) {
     const [declared, prepared] = [conversation.settings.timeout, timeout].map((one) =>
       findToolLimit(name, one),
     );
     if (declared?.ms !== prepared?.ms)
-      refuse(
+      refuseLimit(
+        run.agent,
         prepared ?? declared,
         `\`prepareCall\` cannot change it for ${name}, because a tool with \`compensate\` runs as a separate step. Set it in the agent's settings`,
       );
   }
+}
+
+function refuseLimit(agent: string, limit: Limit | undefined, reason: string): void {
+  if (limit !== undefined) throw refuseField(agent, limit.field, reason);
 }
 
 function findToolLimit(name: string, timeout: Timeout): Limit | undefined {

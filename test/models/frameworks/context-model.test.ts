@@ -9,6 +9,7 @@ import { failureDetails, failureInfo } from '../../../src/core/errors/failure-in
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { type CallOptions, type CallResult, callAgent } from '../../../src/testing/call-agent';
+import { loadSdk } from '../../support/sdk-versions';
 import { TemporaryFolder } from '../../support/temporary-folder';
 import { modelOfFile } from '../scripted';
 
@@ -55,6 +56,25 @@ describe('context.model', () => {
     });
     expect(retry.usage[0]?.microUsd).toBeGreaterThan(0);
     expect(provider.calls).toHaveLength(3);
+  });
+
+  it.each([
+    ['a long invalid input', { text: 'Long. '.repeat(300) }, undefined],
+    [
+      'an error with a name in lower case',
+      { order: 'A' },
+      Object.assign(new Error('Taken'), { name: 'error' }),
+    ],
+    ['an error without a message', { order: 'A' }, new Error()],
+  ])('finds the calls of AI SDK 6 under version 7 after %s', async (_title, input, error) => {
+    const toolCalls = [{ id: 'one', name: 'find', input }];
+    provider.becomes(({ turn }) => (turn === 1 ? { kind: 'answer', toolCalls } : 'Done.'));
+    const find = { inputSchema: z.object({ order: z.string() }), execute: () => Promise.reject(error) };
+    for (const ai of [loadSdk(6), loadSdk(7)]) {
+      const settings = { prompt: 'Find it.', tools: { find }, stopWhen: ai.stepCountIs(3) };
+      await attempt(async ({ model }) => (await ai.generateText({ model: model(NAME), ...settings })).text);
+      expect(provider.calls).toHaveLength(2);
+    }
   });
 
   it('streams text and tool calls, also from the record', async () => {

@@ -238,7 +238,7 @@ test('a ToolLoopAgent of AI SDK 6, or a subclass, is refused with its upgrade st
   const { ToolLoopAgent } = loadSdk(6);
   for (const Class of [ToolLoopAgent, class extends ToolLoopAgent {}])
     expect(() => modelAgent({ name: 'desk', description: 'Helps', ...construct(Class) })).toThrow(
-      /got one of AI SDK 6.*`npx @ai-sdk\/codemod v7`/,
+      /got one of AI SDK 6.*`npm install ai@7`/,
     );
 });
 

@@ -210,6 +210,26 @@ test('`prepareCall` cannot change the time limit of a tool with `compensate`', (
   return expect(runKind('compensated', { prepareCall }, jest.fn())).rejects.toThrow('`timeout.toolMs`');
 });
 
+test('a time limit that cannot hold is refused at the definition, before a task can fail for it', () => {
+  const define = (settings: object, more: object) => () =>
+    modelAgent({
+      ...COMMON,
+      agent: new ToolLoopAgent({ ...TWO_CALLS(), timeout: 1000, ...settings }),
+      ...more,
+    });
+  const tools = { work: { inputSchema, execute: jest.fn() } };
+  const helper = defineAgent({
+    ...COMMON,
+    name: 'helper',
+    input: inputSchema,
+    output: z.null(),
+    act: () => null,
+  });
+  expect(define({ tools }, { rights: { work: { compensate: jest.fn() } } })).toThrow('cannot stop work');
+  expect(define({}, { agents: [helper] })).toThrow('cannot stop helper');
+  expect(define({}, { workspace: true })).toThrow('`timeout`');
+});
+
 test('a handoff is free of the time limits', async () => {
   const next = defineAgent({
     ...COMMON,
