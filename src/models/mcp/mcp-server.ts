@@ -11,12 +11,12 @@ import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
 
 /**
- * Rights of an MCP tool. Its results are always untrusted text. Without `effect`, a tool with the server's
+ * Rights of an MCP tool. Without `effect` and `hints`, a tool with the server's
  * `readOnlyHint` may fail, repeat and overlap like a read, but it still asks after untrusted text.
  */
 export type McpToolRights = Pick<
   ToolRights,
-  'effect' | 'allowWritesAfterUntrusted' | 'approval' | 'repeatable' | 'onFailure'
+  'effect' | 'allowWritesAfterUntrusted' | 'approval' | 'trusted' | 'repeatable' | 'onFailure'
 >;
 
 interface CommonFields {
@@ -30,6 +30,8 @@ interface CommonFields {
    * change, the step fails with ToolsChanged. Default: descriptions may change.
    */
   readonly pinned?: string;
+  /** The default of `trusted` for the server's tools. Set it only if no stranger can write into their results. Default false. */
+  readonly trusted?: boolean;
   /** The default of `repeatable` for the server's tools, as for a server that clicks through web pages. Default false. */
   readonly repeatable?: boolean;
   /** The default of `onFailure` for the server's tools. Default `fail`. */
@@ -98,6 +100,7 @@ const COMMON = [
   'tools',
   'pinned',
   'shared',
+  'trusted',
   'repeatable',
   'onFailure',
   'timeout',
@@ -109,6 +112,7 @@ const RIGHTS = [
   'effect',
   'allowWritesAfterUntrusted',
   'approval',
+  'trusted',
   'repeatable',
   'onFailure',
 ] satisfies (keyof McpToolRights)[];
@@ -190,8 +194,8 @@ export function isAuthProvider(value: unknown): boolean {
 }
 
 function checkCommon(agent: string, of: string, server: McpServer): void {
-  const { tools, pinned, shared = false, repeatable, onFailure } = server;
-  checkRights(agent, of, omitUndefined({ repeatable, onFailure }));
+  const { tools, pinned, shared = false, trusted, repeatable, onFailure } = server;
+  checkRights(agent, of, omitUndefined({ trusted, repeatable, onFailure }));
   if (tools !== 'all' && (!isRecord(tools) || Object.keys(tools).length === 0)) {
     throw invalid(
       agent,

@@ -111,14 +111,14 @@ export function listNamedRights(servers: McpServers): Record<string, ToolRights>
 }
 
 function rightsOf(
-  { tools, repeatable, onFailure }: McpServer,
+  { tools, trusted, repeatable, onFailure }: McpServer,
   tool: string,
   readOnlyHint?: true,
 ): ToolRights {
   const configured = tools === 'all' ? {} : (tools[tool] ?? {});
   // `callMcpTool` has already truncated the result by the server's `maxResultBytes`.
   return {
-    ...omitUndefined({ repeatable, onFailure, readOnlyHint }),
+    ...omitUndefined({ trusted, repeatable, onFailure, readOnlyHint }),
     ...configured,
     hasNoKey: true,
     maxResultBytes: Infinity,

@@ -1,5 +1,6 @@
 /** Lists the tools of a model agent with their rights, without opening a conversation or an MCP server. */
 import type { ToolSet } from 'ai';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type CheckedAgent, readChecked } from '../checked-agent';
 import { listJobTools } from '../jobs/job-tools';
 import type { McpServers } from '../mcp/mcp-server';
@@ -65,16 +66,23 @@ function listOwnTools(definition: CheckedAgent<unknown, unknown>['definition']):
 }
 
 function listMcpTools(servers: McpServers): DeclaredTool[] {
-  return Object.entries(servers).flatMap(([server, { tools }]): DeclaredTool[] => {
+  return Object.entries(servers).flatMap(([server, { tools, trusted }]): DeclaredTool[] => {
     const option = `mcp.${server}.tools`;
+    const defaults = omitUndefined({ trusted });
     if (tools === 'all')
       return [
-        { name: `${server}_*`, rights: {}, option: `${option}.NAME (list the tools in place of 'all')` },
+        {
+          name: `${server}_*`,
+          rights: defaults,
+          option: `${option}.NAME (list the tools in place of 'all')`,
+          canBeTrusted: true,
+        },
       ];
     return Object.entries(tools).map(([tool, rights]) => ({
       name: modelToolName(server, tool, Object.keys(tools)),
-      rights,
+      rights: { ...defaults, ...rights },
       option: `${option}.${tool}`,
+      canBeTrusted: true,
     }));
   });
 }

@@ -269,7 +269,7 @@ test.each([
   ['both', { command: 'a', url: 'http://a', tools: 'all' }, /mcp.files/],
   ['no tools', { command: 'a' }, /mcp.files.tools/],
   ['a misspelt field', { command: 'a', tools: 'all', pined: 'x' }, /pined/],
-  ['rights that there are not', { command: 'a', tools: { b: { trusted: true } } }, /trusted/],
+  ['rights that there are not', { command: 'a', tools: { b: { maxResultBytes: 2048 } } }, /maxResultBytes/],
   ['a time-out of no time', { command: 'a', tools: 'all', timeout: 0 }, /timeout/],
   ['a secret that is not text', { command: 'a', tools: 'all', env: { A: 1 } }, /env.A/],
   ['an invalid address', { url: 'file:///canary', tools: 'all' }, /mcp.files.url(?!.*canary)/],
