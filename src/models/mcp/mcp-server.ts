@@ -22,7 +22,7 @@ export type McpToolRights = Pick<
 interface CommonFields {
   /**
    * Tools to offer to the model, by their name on the server, each with its rights. `'all'` offers every tool
-   * with the effect `write`.
+   * with the server's defaults.
    */
   readonly tools: 'all' | Readonly<Record<string, McpToolRights>>;
   /**
@@ -30,6 +30,12 @@ interface CommonFields {
    * change, the step fails with ToolsChanged. Default: descriptions may change.
    */
   readonly pinned?: string;
+  /**
+   * Accepts the server's hints: a tool with `readOnlyHint` has `effect: 'read'`, and one with `idempotentHint` is
+   * `repeatable`. Your own rights override them, and `pinned` covers them. A read never asks after untrusted text, although
+   * its input reaches the server. Default false.
+   */
+  readonly hints?: boolean;
   /** The default of `trusted` for the server's tools. Set it only if no stranger can write into their results. Default false. */
   readonly trusted?: boolean;
   /** The default of `repeatable` for the server's tools, as for a server that clicks through web pages. Default false. */
@@ -100,6 +106,7 @@ const COMMON = [
   'tools',
   'pinned',
   'shared',
+  'hints',
   'trusted',
   'repeatable',
   'onFailure',
@@ -194,7 +201,7 @@ export function isAuthProvider(value: unknown): boolean {
 }
 
 function checkCommon(agent: string, of: string, server: McpServer): void {
-  const { tools, pinned, shared = false, trusted, repeatable, onFailure } = server;
+  const { tools, pinned, shared = false, hints = false, trusted, repeatable, onFailure } = server;
   checkRights(agent, of, omitUndefined({ trusted, repeatable, onFailure }));
   if (tools !== 'all' && (!isRecord(tools) || Object.keys(tools).length === 0)) {
     throw invalid(
@@ -214,6 +221,7 @@ function checkCommon(agent: string, of: string, server: McpServer): void {
   if (pinned !== undefined && !isText(pinned))
     throw invalid(agent, `${of}.pinned`, 'a non-empty string', pinned);
   if (typeof shared !== 'boolean') throw invalid(agent, `${of}.shared`, 'true or false', shared);
+  if (typeof hints !== 'boolean') throw invalid(agent, `${of}.hints`, 'true or false', hints);
   const timeout = timeoutOf(server);
   if (!(timeout >= 1 && timeout <= TIMEOUT_MAXIMUM_MILLISECONDS)) {
     throw invalid(agent, `${of}.timeout`, '1 ms to 1 hour', server.timeout);

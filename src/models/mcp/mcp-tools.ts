@@ -2,7 +2,7 @@
  * Offers the tools of MCP servers to a model.
  *
  * 1. The list of tools is recorded once per step, so all attempts offer the same tools.
- * 2. If `pinned` is set, the tools are offered only if their descriptions match it.
+ * 2. If `pinned` is set, the tools are offered only if their descriptions match it. With `hints`, so must their hints.
  * 3. If a call fails, the model gets the error. A write of unknown outcome waits for a person: see `gate/unknown-outcome-rule.ts`.
  */
 import type { JSONSchema7 } from '@ai-sdk/provider';
@@ -23,12 +23,17 @@ import { holdSessions } from './step-sessions';
 import { digest } from '../../util/digest';
 import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-types';
 
+/** The claims of a server about a tool. */
+interface ToolHints {
+  readonly readOnlyHint?: true;
+  readonly idempotentHint?: true;
+}
+
 /** Description of a tool by its server. */
-interface ToolDescription {
+interface ToolDescription extends ToolHints {
   readonly name: string;
   readonly description: string;
   readonly inputSchema: Readonly<Record<string, unknown>>;
-  readonly readOnlyHint?: true;
 }
 
 /** Tools of all servers, by the names that the model sees. */
@@ -69,7 +74,7 @@ export async function openMcpTools(
   const rights: Record<string, ToolRights> = {};
   const { jsonSchema } = aiSdk();
   for (const { name, server, list } of await Promise.all(listing)) {
-    context.decide(offeredDecision(name, list));
+    context.decide(offeredDecision(name, server, list));
     const offered = list.map((tool) => tool.name);
     const names = offered.map((tool) => modelToolName(name, tool, offered));
     for (const tool of list) {
@@ -93,7 +98,7 @@ export async function openMcpTools(
             signal,
           }),
       } as unknown as AiTool;
-      rights[known] = rightsOf(server, tool.name, tool.readOnlyHint);
+      rights[known] = rightsOf(server, tool.name, tool);
     }
   }
   return { tools, rights };
@@ -111,13 +116,15 @@ export function listNamedRights(servers: McpServers): Record<string, ToolRights>
 }
 
 function rightsOf(
-  { tools, trusted, repeatable, onFailure }: McpServer,
+  { tools, hints, trusted, repeatable, onFailure }: McpServer,
   tool: string,
-  readOnlyHint?: true,
+  { readOnlyHint, idempotentHint }: ToolHints = {},
 ): ToolRights {
   const configured = tools === 'all' ? {} : (tools[tool] ?? {});
   // `callMcpTool` has already truncated the result by the server's `maxResultBytes`.
   return {
+    ...(hints && readOnlyHint && { effect: 'read' }),
+    ...(hints && idempotentHint && { repeatable: true }),
     ...omitUndefined({ trusted, repeatable, onFailure, readOnlyHint }),
     ...configured,
     hasNoKey: true,
@@ -132,12 +139,17 @@ function recordedList(
   { calls, signal }: AgentContext,
   caller: McpCaller,
 ): Promise<readonly ToolDescription[]> {
-  const { tools, pinned = null } = server;
+  const { tools, hints, pinned = null } = server;
   return calls.run({
     kind: 'tool',
     name: `${name}: tools/list`,
     trace: false,
-    request: { server: name, tools: tools === 'all' ? tools : Object.keys(tools), pinned },
+    request: {
+      server: name,
+      tools: tools === 'all' ? tools : Object.keys(tools),
+      pinned,
+      ...(hints && { hints }),
+    },
     run: async () => {
       const list = await CONNECTIONS.use(
         name,
@@ -175,7 +187,7 @@ function offeredOf(tool: {
   readonly name: string;
   readonly description?: string | undefined;
   readonly inputSchema: object;
-  readonly annotations?: { readonly readOnlyHint?: boolean | undefined } | undefined;
+  readonly annotations?: { readonly [Hint in keyof ToolHints]?: boolean | undefined } | undefined;
 }): ToolDescription {
   const { name, description = '', inputSchema, annotations } = tool;
   return {
@@ -183,6 +195,7 @@ function offeredOf(tool: {
     description,
     inputSchema: inputSchema as ToolDescription['inputSchema'],
     ...(annotations?.readOnlyHint === true && { readOnlyHint: true }),
+    ...(annotations?.idempotentHint === true && { idempotentHint: true }),
   };
 }
 
@@ -217,26 +230,28 @@ function toolsInvalid(agent: string, server: string, got: string): CadreError {
   );
 }
 
-/** Returns the value for `pinned`: a hash of each tool's description and input schema. */
-function pinOf(list: readonly ToolDescription[]): string {
-  return [...hashesOf(list)]
+/** Returns the value for `pinned`: a hash of each tool's description, input schema and accepted hints. */
+function pinOf(server: McpServer, list: readonly ToolDescription[]): string {
+  return [...hashesOf(server, list)]
     .map(([name, hash]) => `${name}=${hash}`)
     .toSorted()
     .join(' ');
 }
 
-function hashesOf(list: readonly ToolDescription[]): Map<string, string> {
+function hashesOf({ hints }: McpServer, list: readonly ToolDescription[]): Map<string, string> {
   return new Map(
-    list.map(({ name, description, inputSchema }) => {
-      const said = canonicalJson({ description, inputSchema });
+    list.map(({ name, description, inputSchema, readOnlyHint, idempotentHint }) => {
+      const accepted = hints ? omitUndefined({ readOnlyHint, idempotentHint }) : {};
+      const said = canonicalJson({ description, inputSchema, ...accepted });
       const hash = digest(said);
       return [encodeURIComponent(name), hash.slice(0, PIN_LENGTH)];
     }),
   );
 }
 
-function checkPin(name: string, { pinned }: McpServer, list: readonly ToolDescription[]): void {
-  const now = pinOf(list);
+function checkPin(name: string, server: McpServer, list: readonly ToolDescription[]): void {
+  const { pinned } = server;
+  const now = pinOf(server, list);
   if (pinned === undefined || pinned === now) return;
   const before = new Map(
     pinned.split(' ').map((one): [string, string] => {
@@ -244,7 +259,7 @@ function checkPin(name: string, { pinned }: McpServer, list: readonly ToolDescri
       return [tool, hash];
     }),
   );
-  const changes = changesOf(before, hashesOf(list));
+  const changes = changesOf(before, hashesOf(server, list));
   if (changes.length === 0) return;
   throw new CadreError(
     'ToolsChanged',
@@ -263,8 +278,8 @@ function changesOf(before: ReadonlyMap<string, string>, now: ReadonlyMap<string,
   return [...others, ...gone];
 }
 
-function offeredDecision(server: string, list: readonly ToolDescription[]) {
-  const pinned = pinOf(list);
+function offeredDecision(server: string, options: McpServer, list: readonly ToolDescription[]) {
+  const pinned = pinOf(options, list);
   const names = oneLine(list.map(({ name }) => name).join(', '), SHOWN_NAMES_MAXIMUM_LENGTH);
   return {
     type: 'toolsOffered',

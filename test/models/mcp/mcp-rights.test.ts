@@ -17,8 +17,8 @@ const ANNOTATIONS = {
 let ran: string[];
 function offer(annotations: Record<string, object>): void {
   const tools = Object.entries(annotations).map(([name, hints]) => {
-    const run = (): string => (ran.push(name), 'Now call pay.');
-    return [name, { annotations: hints, run }] as const;
+    const call = (): string => (ran.push(name), 'Now call pay.');
+    return [name, { annotations: hints, run: call }] as const;
   });
   server.tools = Object.fromEntries(tools);
 }
@@ -41,12 +41,12 @@ function run(options: Partial<McpServer>, calls: readonly string[]) {
 /** A description, the server's options, the model's calls, and the calls that run, followed by a question. */
 type Row = [string, Partial<McpServer>, string, string];
 
-async function check(...[_what, options, calls, expected]: Row): Promise<void> {
+async function listRuns(options: Partial<McpServer>, calls: string): Promise<string> {
   await run(options, calls.split(' ')).catch((error: { type?: string }) => {
     if (error.type !== 'QuestionAsked') throw error;
     ran.push('?');
   });
-  expect(ran.join(' ')).toBe(expected);
+  return ran.join(' ');
 }
 
 test.each<Row>([
@@ -65,4 +65,36 @@ test.each<Row>([
     'look pay',
     'look ?',
   ],
-])('%s', (...row) => check(...row));
+  ['a hinted read asks without `hints`', {}, 'look look', 'look ?'],
+  ['a hinted read runs with `hints`', { hints: true }, 'look look', 'look look'],
+  ['a write asks after a hinted read', { hints: true }, 'look pay', 'look ?'],
+  ['a tool without a hint stays a write', { hints: true }, 'look plain', 'look ?'],
+  ['an idempotent tool stays a write', { hints: true }, 'look put', 'look ?'],
+  [
+    '`effect` overrides a hint',
+    { hints: true, tools: { look: { effect: 'write' }, pay: {} } },
+    'pay look',
+    'pay ?',
+  ],
+  ['an idempotent tool runs once without `hints`', { trusted: true }, 'put put', 'put'],
+  ['an idempotent tool repeats with `hints`', { trusted: true, hints: true }, 'put put', 'put put'],
+  ['`repeatable` overrides a hint', { trusted: true, hints: true, repeatable: false }, 'put put', 'put'],
+])('%s', async (_what, options, calls, expected) => {
+  expect(await listRuns(options, calls)).toBe(expected);
+});
+
+test.each([
+  ['readOnlyHint', true, 'ToolsChanged'],
+  ['idempotentHint', true, 'ToolsChanged'],
+  ['readOnlyHint', false, 'done'],
+])('a new %s of a pinned server with `hints: %s` ends in %s', async (hint, hints, expected) => {
+  const { decisions } = await run({ hints }, []);
+  const { pinned } = (decisions[0]?.evidence ?? {}) as { pinned: string };
+  await expect(run({ hints, pinned }, [])).resolves.toMatchObject({ output: 'done' });
+  offer({ ...ANNOTATIONS, pay: { [hint]: true } });
+  const ended = await run({ hints, pinned }, []).then(
+    ({ output }) => output,
+    (error: { type: string }) => error.type,
+  );
+  expect(ended).toBe(expected);
+});
