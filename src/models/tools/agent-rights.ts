@@ -1,4 +1,5 @@
 /** Derives the rights of calls from the tools and delegates of a model agent. */
+import type { DecidedRights } from '../../storage/transcript/entries';
 import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
 import { countsAsWrite } from '../gate/writes';
@@ -19,9 +20,15 @@ export class AgentRights implements RightsResolver {
 
   constructor(private readonly source: RightsSource) {}
 
-  resolveCall(name: string, granted: ToolRights, hasBegun: boolean): CallRights {
-    // A call stores no rights when it begins, and a deployment may have replaced its tool by a stand-in since.
-    return hasBegun ? { ...this.resolveTool(name), granted } : this.classify(name, granted);
+  resolveCall(name: string, granted: ToolRights, hasBegun: boolean, decided?: DecidedRights): CallRights {
+    const addDecided = (rights: ToolRights): ToolRights => (decided ? { ...rights, ...decided } : rights);
+    // A call stores only its decided rights, and a deployment may have replaced its tool by a stand-in since it began.
+    const ofTool = hasBegun ? this.source.rights(name) : granted;
+    return {
+      ...this.classify(name, addDecided(ofTool)),
+      granted: addDecided(granted),
+      ...(decided && { decided }),
+    };
   }
 
   resolveTool(name: string): CallRights {

@@ -9,6 +9,7 @@ import { listServerTools } from '../mcp/active-servers';
 import type { PartSetup } from '../part-setup';
 import { checkActiveTools, keepActiveTools } from './active-tools';
 import { AgentRights } from './agent-rights';
+import { fixRights } from './declared-rights';
 import { toAiTool } from './model-tools';
 import { ADDED_TOOL } from './tool-output';
 
@@ -33,7 +34,8 @@ export function collectTools<Input, Output>(
   parts: readonly (AgentPart | undefined)[],
 ): AgentTools {
   const added = parts.flatMap((part) => part?.tools ?? []);
-  const declared = added.reduce(addTools, { ...own, toolSteps: factory.toolSteps });
+  const all = added.reduce(addTools, { ...own, toolSteps: factory.toolSteps });
+  const declared: LoopFields = { ...all, rights: (tool) => fixRights(all.rights(tool)) };
   const declaredNames = Object.keys(declared.settings.tools ?? {});
   const known = [...declaredNames, ...listServerTools(inactiveServers, []), ...delegates.keys()];
   if (activeTools) checkActiveTools(definition.name, activeTools, known);

@@ -1,9 +1,12 @@
 /** The rights of a call are resolved once, before the gate. The call keeps them, so later code never looks them up by name. */
+import type { DecidedRights } from '../../storage/transcript/entries';
 import type { ToolRights } from './tool-types';
 
 export interface CallRights {
   /** The rights that the program has given the call. */
   readonly granted: ToolRights;
+  /** The part of `granted` that the tool's functions have decided. It is stored when the call begins. */
+  readonly decided?: DecidedRights;
   /**
    * The data that the call may change. `ownData`: the agent's workspace or memory, which a failed agent drops.
    * `delegateData`: only those of a delegate. This believes an MCP server, so the trust rule must use `granted`.
@@ -28,7 +31,7 @@ export const UNKNOWN_RIGHTS: CallRights = {
 
 export interface RightsResolver {
   /** Returns the rights of a call that is about to pass the gate. `granted`: those of the tool that will run it. */
-  resolveCall(name: string, granted: ToolRights, hasBegun: boolean): CallRights;
+  resolveCall(name: string, granted: ToolRights, hasBegun: boolean, decided?: DecidedRights): CallRights;
   /** Returns the rights of any call of a tool: one that is restored from a record, or one that does not pass the gate. */
   resolveTool(name: string): CallRights;
 }

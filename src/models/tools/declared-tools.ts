@@ -9,6 +9,7 @@ import { MEMORY_RIGHTS } from '../memory/user-memory';
 import { FILE_TOOLS } from '../workspace/file-tools';
 import { SHELL_TOOL } from '../workspace/options';
 import { isRunByProvider } from './browser-tool';
+import { fixRights } from './declared-rights';
 import type { ToolApproval } from './tool-approval';
 import type { ToolRights } from './tool-types';
 import { BOARD_TOOLS } from '../board/post-note';
@@ -16,6 +17,7 @@ import { BOARD_TOOLS } from '../board/post-note';
 export interface DeclaredTool {
   /** The name that the model sees. `SERVER_*` means all tools of an MCP server. */
   readonly name: string;
+  /** The rights that hold for any call. */
   readonly rights: ToolRights;
   /** The place of its rights in the agent's options. Undefined if they are fixed. */
   readonly option: string | undefined;
@@ -47,7 +49,7 @@ export function listDeclaredTools(agent: object): DeclaredTool[] {
     ...jobs,
     ...(space ? [{ name: SHELL_TOOL, rights: space.rights, option: 'workspace.rights' }] : []),
     ...fixed.map(([name, rights]) => ({ name, rights, option: undefined })),
-  ];
+  ].map((tool) => ({ ...tool, rights: fixRights(tool.rights) }));
 }
 
 function listOwnTools(definition: CheckedAgent<unknown, unknown>['definition']): DeclaredTool[] {

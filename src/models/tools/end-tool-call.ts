@@ -19,11 +19,13 @@ export function endToolCall(tools: ToolRun, { call, requested, use }: PlannedCal
   const step = requested && tools.attempt.step?.delegation?.recordAt(requested.place);
   const ofStep = ran.step && step && classifyStep(step);
   const warnings = ofStep && step.warnings;
+  // A later attempt gives a logged call the rights of its tool, which are those of a write.
+  const hasOnlyRead = use.decided?.effect === 'read' || undefined;
   const reason = ran.limit ? LIMIT_REASONS[ran.limit] : (ran.refusal ?? ran.error);
   endCall(
     tools,
     call,
-    { outcome: ofStep ?? ofRecord, hasRun: true, ...omitUndefined({ warnings }) },
+    { outcome: ofStep ?? ofRecord, hasRun: true, ...omitUndefined({ warnings, hasOnlyRead }) },
     reason === undefined
       ? undefined
       : {

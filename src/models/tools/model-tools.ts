@@ -64,7 +64,7 @@ export type ModelTools<Inputs, Added = unknown> = {
 // oxlint-disable-next-line typescript/no-explicit-any -- `run` is contravariant in its input: tools of different inputs have no narrower type.
 export type AnyTools = Readonly<Record<string, ModelTool<any> | SdkTool<any> | BrowserTool<any>>>;
 
-const RIGHTS_FIELDS = [
+export const RIGHTS_FIELDS = [
   'approval',
   'effect',
   'allowWritesAfterUntrusted',
@@ -163,10 +163,14 @@ function checkSdkTool(agent: string, of: string, tool: SdkTool): void {
 /** Validates the rights of a tool. Throws ConfigInvalid. */
 export function checkRights(agent: string, of: string, rights: ToolRights): void {
   const { effect = 'write', allowWritesAfterUntrusted = false, trusted = false, maxResultBytes } = rights;
-  if (effect !== 'read' && effect !== 'write')
-    throw invalid(agent, `${of}.effect`, "'read' or 'write'", effect);
+  if (effect !== 'read' && effect !== 'write' && typeof effect !== 'function')
+    throw invalid(agent, `${of}.effect`, "'read' or 'write', or a function of the input", effect);
+  if (typeof allowWritesAfterUntrusted !== 'boolean' && typeof allowWritesAfterUntrusted !== 'function') {
+    const expected = 'true or false, or a function of the input';
+    throw invalid(agent, `${of}.allowWritesAfterUntrusted`, expected, allowWritesAfterUntrusted);
+  }
   const { repeatable = false, onFailure = 'fail' } = rights;
-  for (const [field, value] of Object.entries({ allowWritesAfterUntrusted, trusted, repeatable })) {
+  for (const [field, value] of Object.entries({ trusted, repeatable })) {
     if (typeof value !== 'boolean') throw invalid(agent, `${of}.${field}`, 'true or false', value);
   }
   if (onFailure !== 'fail' && onFailure !== 'return')

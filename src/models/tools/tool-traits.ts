@@ -17,11 +17,14 @@ export function describeTool(
   if (tool === undefined) return { waitsFor: 'agent', ...(delegation?.mayAsk(name) && { mayAsk: true }) };
   const approval = Boolean(tool.needsApproval) || approvals?.hasRule(name) === true;
   const waits = toolSteps?.has(name) || tools.workspace !== undefined;
+  // A function of the rights that fails takes the exemption away.
+  const { decideCall } = rights(name);
+  const worst = decideCall ? { ...rights(name), allowWritesAfterUntrusted: false } : rights(name);
   return omitUndefined({
     title: tool.title,
     toolMetadata: tool.metadata,
     dynamic: tool.type === 'dynamic' || undefined,
-    mayAsk: mayToolAsk(tools, { name, rights: rights(name), approval }) || undefined,
+    mayAsk: mayToolAsk(tools, { name, rights: worst, approval }) || undefined,
     waitsFor: isBrowserTool(tool) ? ('browser' as const) : waits ? ('step' as const) : undefined,
   });
 }

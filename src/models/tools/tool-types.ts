@@ -6,10 +6,21 @@ import type { CallLimit } from '../../core/delegation/types';
 import type { Decision } from '../../core/event-log/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
+import type { ScopeFields, TaskScope } from '../../core/task/task-scope';
+import type { DecidedRights } from '../../storage/transcript/entries';
 import type { ToolApproval } from './tool-approval';
 import type { Stored } from '../../core/values/stored';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { Change } from '../../core/task/step-changes';
+
+/**
+ * A right that is fixed, or a synchronous function that decides it once for each call. If the function throws or returns
+ * another value, the call is a write that is not allowed after untrusted text.
+ */
+export type PerCall<Value, Input = unknown> =
+  | Value
+  // The type of a method keeps a tool with a specific input assignable to `ModelTool`.
+  | { decide(input: Input, scope: ScopeFields): Value }['decide'];
 
 /** Rights of a tool and limits for its results. All fields are optional. */
 export interface ToolRights<Input = unknown> {
@@ -21,14 +32,21 @@ export interface ToolRights<Input = unknown> {
   readonly approval?: ToolApproval<Input>;
   /**
    * `read`: the tool changes nothing. `write`: the tool may change something. It asks a person after the model
-   * has read untrusted text, such as tool results and outputs of other steps. Default `write`.
+   * has read untrusted text, such as tool results and outputs of other steps. A tool with `compensate` is always a
+   * write. Default `write`.
+   *
+   * @example
+   * effect: ({ method }) => (method === 'GET' ? 'read' : 'write')
    */
-  readonly effect?: 'read' | 'write';
+  readonly effect?: PerCall<'read' | 'write', Input>;
   /**
-   * Allows a tool with the effect `write` after the model has read untrusted text. Set it only if the tool is
+   * Allows a tool with the effect `write` after the model has read untrusted text. Set it only if the call is
    * harmless whoever asks for it. Default false.
+   *
+   * @example
+   * allowWritesAfterUntrusted: ({ to }, { context }) => to === context.user.email
    */
-  readonly allowWritesAfterUntrusted?: boolean;
+  readonly allowWritesAfterUntrusted?: PerCall<boolean, Input>;
   /** True if results never contain untrusted text, such as a sum or a receipt. Default false. */
   readonly trusted?: boolean;
   /**
@@ -43,6 +61,12 @@ export interface ToolRights<Input = unknown> {
   readonly onFailure?: 'fail' | 'return';
   /** @internal Present if an MCP server says that the tool only reads. The trust rule ignores that claim. */
   readonly readOnlyHint?: true;
+  /** @internal Runs the functions that `fixRights` has replaced by their safe values. */
+  readonly decideCall?: (
+    input: unknown,
+    scope: TaskScope,
+    onError: (error: unknown) => void,
+  ) => DecidedRights;
   /** @internal Present for an MCP tool, which gets no idempotency key. */
   readonly hasNoKey?: true;
   /**

@@ -16,7 +16,7 @@ export interface EndedCall {
   readonly isUngated?: true;
   /** Present for a call that only reads, which is listed because a person has refused it. */
   readonly isRead?: true;
-  /** Present for a delegate that turned out to have only read tools, such as those of an MCP server. */
+  /** Present for a delegate that turned out to have only read tools, such as those of an MCP server, and for a read by a tool's `effect` function. */
   readonly hasOnlyRead?: true;
   /** The version of the agent's workspace when the call began. */
   readonly workspace?: string;

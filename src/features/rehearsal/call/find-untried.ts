@@ -146,7 +146,9 @@ async function checkRights(
     name.startsWith(`${one}_`),
   );
   if (use === undefined || !(Object.hasOwn(declared ?? {}, name) || isOfServer)) return undefined;
-  const rights = conversation.rights(name);
+  const ofTool = conversation.rights(name);
+  // A rehearsal runs no function of the rights, so a call keeps their recorded results.
+  const rights = ofTool.decideCall ? { ...ofTool, ...use.decided } : ofTool;
   if ((rights.trusted ?? false) !== (use.trusted ?? false)) return `\`trusted\` of ${name} has changed`;
   if (
     typeof shown === 'string' &&
