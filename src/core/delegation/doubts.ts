@@ -1,19 +1,28 @@
 /** The facts of a completed step from which its warnings follow. Histories and transcripts store them, so only add fields. */
 import type { TaskWarning } from '../task/task-warning';
+import { adviseRead } from '../text/advise-read';
 import { countOf } from '../text/count-of';
 import { CUT_OFFS } from './report-line';
 import type { CutOff } from './work-report';
 
-/** `name`: the declared name of a tool or an agent. It is absent for an undeclared tool. */
+/**
+ * `name`: the declared name of a tool or an agent. It is absent for an undeclared tool. `mayBeRead`: the warning advises
+ * `effect: 'read'` for that tool.
+ */
 export type Doubt =
   | { readonly kind: 'cutOff'; readonly reason: CutOff }
   | { readonly kind: 'silent' | 'droppedCall' }
   | { readonly kind: 'handoffCircle'; readonly name: string }
-  | { readonly kind: 'failedCall' | 'refusedCall'; readonly name?: string }
+  | { readonly kind: 'failedCall' | 'refusedCall'; readonly name?: string; readonly mayBeRead?: true }
   /** `isLacking`: the agent has replaced one that had to call `name`, and cannot call it. */
   | { readonly kind: 'missingWork'; readonly name: string; readonly isLacking?: true }
   /** `isReplaced`: the work is that of a replaced agent. */
-  | { readonly kind: 'uncertainWrite'; readonly name: string; readonly isReplaced?: true }
+  | {
+      readonly kind: 'uncertainWrite';
+      readonly name: string;
+      readonly isReplaced?: true;
+      readonly mayBeRead?: true;
+    }
   | { readonly kind: 'repeatedWrite'; readonly name: string; readonly times: number }
   | { readonly kind: 'warnedRows'; readonly rows: number };
 
@@ -42,7 +51,8 @@ export function limitByKind<One extends { readonly kind: string }>(
 }
 
 export function toWarning(step: string, agent: string, doubt: Doubt): TaskWarning {
-  return { step, agent, kind: doubt.kind, message: `${agent} ${describeDoubt(doubt)}` };
+  const advice = 'mayBeRead' in doubt && doubt.name !== undefined ? `. ${adviseRead(doubt.name)}` : '';
+  return { step, agent, kind: doubt.kind, message: `${agent} ${describeDoubt(doubt)}${advice}` };
 }
 
 function describeDoubt(doubt: Doubt): string {

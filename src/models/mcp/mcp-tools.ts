@@ -27,6 +27,7 @@ import type { AiTool, ToolOptions, ToolRights } from '../tools/tool-types';
 interface ToolHints {
   readonly readOnlyHint?: true;
   readonly idempotentHint?: true;
+  readonly writeHint?: true;
 }
 
 /** Description of a tool by its server. */
@@ -118,14 +119,14 @@ export function listNamedRights(servers: McpServers): Record<string, ToolRights>
 function rightsOf(
   { tools, hints, trusted, repeatable, onFailure }: McpServer,
   tool: string,
-  { readOnlyHint, idempotentHint }: ToolHints = {},
+  { readOnlyHint, idempotentHint, writeHint }: ToolHints = {},
 ): ToolRights {
   const configured = tools === 'all' ? {} : (tools[tool] ?? {});
   // `callMcpTool` has already truncated the result by the server's `maxResultBytes`.
   return {
     ...(hints && readOnlyHint && { effect: 'read' }),
     ...(hints && idempotentHint && { repeatable: true }),
-    ...omitUndefined({ trusted, repeatable, onFailure, readOnlyHint }),
+    ...omitUndefined({ trusted, repeatable, onFailure, readOnlyHint, writeHint }),
     ...configured,
     hasNoKey: true,
     maxResultBytes: Infinity,
@@ -187,15 +188,20 @@ function offeredOf(tool: {
   readonly name: string;
   readonly description?: string | undefined;
   readonly inputSchema: object;
-  readonly annotations?: { readonly [Hint in keyof ToolHints]?: boolean | undefined } | undefined;
+  readonly annotations?:
+    | { readonly [Hint in 'readOnlyHint' | 'idempotentHint' | 'destructiveHint']?: boolean | undefined }
+    | undefined;
 }): ToolDescription {
   const { name, description = '', inputSchema, annotations } = tool;
+  const isWrite =
+    annotations?.readOnlyHint === undefined ? annotations?.destructiveHint : !annotations.readOnlyHint;
   return {
     name,
     description,
     inputSchema: inputSchema as ToolDescription['inputSchema'],
     ...(annotations?.readOnlyHint === true && { readOnlyHint: true }),
     ...(annotations?.idempotentHint === true && { idempotentHint: true }),
+    ...(isWrite === true && { writeHint: true }),
   };
 }
 

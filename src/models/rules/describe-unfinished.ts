@@ -2,16 +2,18 @@
 import { CUT_OFFS } from '../../core/delegation/report-line';
 import type { CutOff } from '../../core/delegation/work-report';
 import { CadreError } from '../../core/errors/failures';
+import { adviseRead } from '../../core/text/advise-read';
 import { countOf } from '../../core/text/count-of';
 import { oneLine } from '../../core/text/one-line';
 import type { EndedCall } from '../../storage/transcript/ended-call';
 import { CALLS_TO_FINISH } from '../loop/last-call';
 import type { UnfinishedWork } from '../loop/agent-part';
+import type { CallRights } from '../tools/call-rights';
 import { showCall, withoutEqual } from './recovery-check';
 
 /** The reasons why the work behind an answer is unfinished. At least one is present. */
 export interface Shortfall {
-  readonly open: readonly EndedCall[];
+  readonly open: readonly (EndedCall & { readonly rights?: CallRights })[];
   readonly cutOff: CutOff | undefined;
   /** The paths of the files with conflict markers. */
   readonly conflicts: readonly string[];
@@ -25,11 +27,13 @@ const CALLS_IN_REQUEST = 20;
 export function makeIncompleteError({ open, cutOff, conflicts }: Shortfall, answer: string): CadreError {
   const calls = withoutEqual(open.map(showCall));
   const more = calls.length - CALLS_IN_FAILURE;
+  const unmarked = new Set(open.flatMap(({ name, rights }) => (rights?.mayBeRead ? (name ?? []) : [])));
   const sentences = [
     ...calls
       .slice(0, CALLS_IN_FAILURE)
       .map(({ name, result }) => `A call of ${name} did not complete: ${result.replace(/\.$/, '')}`),
     more > 0 && `${countOf(more, 'more call')} did not complete`,
+    ...[...unmarked].slice(0, CALLS_IN_FAILURE).map((name) => adviseRead(name)),
     cutOff && `The model ${CUT_OFFS[cutOff]} after a write`,
     conflicts.length > 0 && `These files have conflict markers: ${listPaths(conflicts)}`,
     answer.trim() === '' ? 'The model gave no answer' : `The answer was: ${oneLine(answer, ANSWER_LENGTH)}`,

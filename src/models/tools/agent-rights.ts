@@ -5,6 +5,7 @@ import { isReadOnly } from '../delegation/is-read-only';
 import { countsAsWrite } from '../gate/writes';
 import type { Conversation } from '../loop/conversation-options';
 import { type CallRights, type RightsResolver, isGuardedWrite } from './call-rights';
+import { mayBeRead } from './may-be-read';
 import { isReadingTool } from './provider-tools';
 import type { ToolRights } from './tool-types';
 
@@ -12,6 +13,8 @@ export interface RightsSource extends Pick<Conversation<unknown>, 'rights' | 'se
   readonly delegates: Delegates;
   /** The names of all tools and delegates, including those that only a hook adds. */
   readonly names: ReadonlySet<string>;
+  /** The names of the tools whose rights the program sets. */
+  readonly markable: ReadonlySet<string>;
   readonly isDroppedWithAgent: (tool: string) => boolean;
 }
 
@@ -43,7 +46,7 @@ export class AgentRights implements RightsResolver {
   }
 
   private classify(name: string, granted: ToolRights): CallRights {
-    const { delegates, names, settings, isDroppedWithAgent } = this.source;
+    const { delegates, names, markable, settings, isDroppedWithAgent } = this.source;
     const delegate = delegates.get(name);
     const isUnmarked = granted.effect !== 'read' && !isReadingTool(settings.tools?.[name]);
     const ofTool = isDroppedWithAgent(name) ? 'ownData' : 'outside';
@@ -57,6 +60,7 @@ export class AgentRights implements RightsResolver {
       isDeclared: names.has(name),
       isTolerated: (delegate ?? granted).onFailure === 'return',
       isLogged: isUnmarked || (delegate !== undefined && !delegate.background),
+      ...(markable.has(name) && mayBeRead(granted) && { mayBeRead: true }),
     };
   }
 }

@@ -9,6 +9,7 @@ import { listServerTools } from '../mcp/active-servers';
 import type { PartSetup } from '../part-setup';
 import { checkActiveTools, keepActiveTools } from './active-tools';
 import { AgentRights } from './agent-rights';
+import { isRunByProvider } from './browser-tool';
 import { fixRights } from './declared-rights';
 import { toAiTool } from './model-tools';
 import { ADDED_TOOL } from './tool-output';
@@ -45,11 +46,13 @@ export function collectTools<Input, Output>(
   const activeDelegates = new Map([...delegates].filter(([tool]) => activeTools?.includes(tool) ?? true));
   // A hook may add the tools that only `rights` names.
   const hooked = Object.keys(('agent' in definition ? definition.rights : undefined) ?? {});
+  const markable = Object.entries(own.settings.tools ?? {}).filter(([, tool]) => !isRunByProvider(tool));
   const rights = new AgentRights({
     rights: loop.rights,
     settings: loop.settings,
     delegates,
     names: new Set([...declaredNames, ...hooked, ...delegates.keys()]),
+    markable: new Set(markable.map(([name]) => name)),
     isDroppedWithAgent: (tool) => tools.isDroppedWithAgent(tool),
   });
   const mayWrite = (tool: string): boolean => rights.resolveTool(tool).writes !== 'nothing';

@@ -18,6 +18,8 @@ export interface CallRights {
   readonly isTolerated: boolean;
   /** True for a delegate, and for a tool that the program has not marked as a read. */
   readonly isLogged: boolean;
+  /** Present if a message may advise `effect: 'read'` for the tool. */
+  readonly mayBeRead?: true;
 }
 
 /** The rights of a call whose tool is unknown. It may be a misspelled write. */

@@ -21,6 +21,8 @@ export interface DeclaredTool {
   readonly rights: ToolRights;
   /** The place of its rights in the agent's options. Undefined if they are fixed. */
   readonly option: string | undefined;
+  /** The place of an MCP tool's server in the agent's options, unless that has `hints`. */
+  readonly hintsOption?: string | undefined;
   /** True if `option` accepts `trusted`. */
   readonly canBeTrusted?: boolean;
   /** `needsApproval` of an AI SDK tool. */
@@ -68,15 +70,17 @@ function listOwnTools(definition: CheckedAgent<unknown, unknown>['definition']):
 }
 
 function listMcpTools(servers: McpServers): DeclaredTool[] {
-  return Object.entries(servers).flatMap(([server, { tools, trusted }]): DeclaredTool[] => {
+  return Object.entries(servers).flatMap(([server, { tools, trusted, hints }]): DeclaredTool[] => {
     const option = `mcp.${server}.tools`;
     const defaults = omitUndefined({ trusted });
+    const hintsOption = hints === undefined ? `mcp.${server}` : undefined;
     if (tools === 'all')
       return [
         {
           name: `${server}_*`,
           rights: defaults,
           option: `${option}.NAME (list the tools in place of 'all')`,
+          hintsOption,
           canBeTrusted: true,
         },
       ];
@@ -84,6 +88,7 @@ function listMcpTools(servers: McpServers): DeclaredTool[] {
       name: modelToolName(server, tool, Object.keys(tools)),
       rights: { ...defaults, ...rights },
       option: `${option}.${tool}`,
+      hintsOption,
       canBeTrusted: true,
     }));
   });

@@ -3,11 +3,15 @@
  * the agents' options, so it misses untrusted text that code passes in: inputs from `run`, prompts and imports.
  */
 import type { AnyAgent } from '../../activities/define-agent';
+import { adviseRead } from '../../core/text/advise-read';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { readChecked } from '../checked-agent';
-import { isAgent } from '../delegation/delegates';
+import { type Delegate, isAgent } from '../delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from './declared-tools';
 import { describeTrustRights, returnsReceipt } from '../delegation/code-delegates';
+import { formatMarks } from './format-marks';
 import { reachesAnyHost } from './known-addresses';
+import { mayBeRead } from './may-be-read';
 import { listOwnRules } from './plan-call';
 import { isRestrictedWrite } from './trust';
 
@@ -15,6 +19,8 @@ export interface OperatorWaitWarning {
   readonly message: string;
   /** One setting per line. */
   readonly fix: string;
+  /** The marks of the agent's tools, as options to paste. Only its last warning has them. */
+  readonly marks?: string;
 }
 
 /** An origin of untrusted text. `option`: the place of its `trusted`, if it has one. */
@@ -23,7 +29,11 @@ interface Source extends Pick<DeclaredTool, 'name' | 'option'> {
   readonly isReceipt?: boolean;
 }
 
-const ONLY_READS = "If an agent in code changes nothing, set `effect: 'read'` on it.";
+/** A call that can wait. `readAdvice`: present if nothing says that it writes. */
+interface Call extends Source {
+  readonly readAdvice?: string | undefined;
+}
+
 const LIMIT_HOSTS =
   'Only an address that a model has written asks. To avoid that, list the hosts in `allow`.';
 const LET_USER_ANSWER =
@@ -37,9 +47,10 @@ export function findOperatorWaits(agents: readonly AnyAgent[]): OperatorWaitWarn
     const tools = listDeclaredTools(agent);
     const delegates = listWritingDelegates(agent, agents);
     const fetches = tools.filter((tool) => reachesAnyHost(tool.rights) && !alwaysAsks(tool));
-    const groups = [
-      { read, calls: tools.filter(asksOperator), fixes: [] },
-      { read: read.filter(({ isReceipt }) => !isReceipt), calls: delegates, fixes: [ONLY_READS] },
+    const writes = tools.filter(asksOperator).map((tool) => ({ ...tool, readAdvice: adviseOnTool(tool) }));
+    const groups: { read: Source[]; calls: Call[]; fixes: string[] }[] = [
+      { read, calls: writes, fixes: [] },
+      { read: read.filter(({ isReceipt }) => !isReceipt), calls: delegates, fixes: [] },
       { read, calls: fetches.map(({ name }) => ({ name, option: undefined })), fixes: [LIMIT_HOSTS] },
     ];
     return groups.flatMap((group) =>
@@ -49,21 +60,38 @@ export function findOperatorWaits(agents: readonly AnyAgent[]): OperatorWaitWarn
   return waits.map(({ agent, read, calls, fixes }, index) => ({
     message: `${agent.name}: ${joinNames(calls)} can wait for an operator after untrusted text from ${joinNames(read)}`,
     fix: [
+      ...new Set(calls.flatMap(({ readAdvice }) => readAdvice ?? [])),
       ...suggest(read, 'If the text is only your own data, set `trusted: true`'),
       ...fixes,
       ...suggest(calls, 'If a call is harmless with any input, set `allowWritesAfterUntrusted: true`'),
       ...(index === waits.length - 1 ? [LET_USER_ANSWER] : []),
     ].join('\n'),
+    ...omitUndefined({ marks: waits[index + 1]?.agent === agent ? undefined : formatMarks(agent) }),
   }));
 }
 
+/** This check contacts no MCP server, so it cannot tell which of its tools the server calls writes. */
+function adviseOnTool({ name, option = '', hintsOption, rights }: DeclaredTool): string | undefined {
+  if (!mayBeRead(rights)) return undefined;
+  if (hintsOption !== undefined)
+    return `If ${name} changes nothing, and its server says so, set \`hints: true\` on ${hintsOption}.`;
+  return /^(tools|rights)\./.test(option) ? `${adviseRead(name, option)}.` : undefined;
+}
+
+function adviseOnDelegate(agent: Delegate['agent']): string | undefined {
+  if (!isAgent(agent) || agent.effect !== undefined || returnsReceipt(agent)) return undefined;
+  return `${adviseRead(agent.name, `the agent ${agent.name}`)}.`;
+}
+
 /** Returns the tasks and the agents in code whose calls are writes. A job is listed as a tool. */
-function listWritingDelegates(caller: AnyAgent, team: readonly AnyAgent[]): Source[] {
+function listWritingDelegates(caller: AnyAgent, team: readonly AnyAgent[]): Call[] {
   return [...(readChecked(caller)?.delegates ?? [])].flatMap(([name, entry]) => {
     const agent = entry.isNamed ? team.find((one) => one.name === entry.agent.name) : entry.agent;
     if (agent === undefined || entry.background || entry.approval) return [];
     const option = entry.isHandoff ? undefined : `the entry of ${name} in \`agents\``;
-    return isRestrictedWrite(describeTrustRights({ ...entry, agent })) ? [{ name, option }] : [];
+    return isRestrictedWrite(describeTrustRights({ ...entry, agent }))
+      ? [{ name, option, readAdvice: adviseOnDelegate(agent) }]
+      : [];
   });
 }
 

@@ -61,6 +61,8 @@ export interface ToolRights<Input = unknown> {
   readonly onFailure?: 'fail' | 'return';
   /** @internal Present if an MCP server says that the tool only reads. The trust rule ignores that claim. */
   readonly readOnlyHint?: true;
+  /** @internal Present if an MCP server says that the tool may write. */
+  readonly writeHint?: true;
   /** @internal Runs the functions that `fixRights` has replaced by their safe values. */
   readonly decideCall?: (
     input: unknown,

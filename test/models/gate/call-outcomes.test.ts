@@ -85,6 +85,7 @@ function openAgent(stored: readonly StoredCall[], handed: readonly object[] = []
     settings: {} as never,
     delegates: new Map(),
     names: new Set(['pay']),
+    markable: new Set(),
     isDroppedWithAgent: () => false,
   });
   const log = new CallLog((name) => rights.resolveTool(name));

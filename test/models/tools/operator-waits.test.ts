@@ -1,4 +1,5 @@
 // The warnings of `cadre dev` and `cadre doctor` about tools that can wait for an operator.
+import { runInNewContext } from 'node:vm';
 import { ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
 import { defineAgent, defineTeam, fetchTool, modelAgent } from '../../../src';
@@ -74,13 +75,8 @@ test.each<[string, string, object, string[]]>([
     { mcp: { git: { url, tools: { log: { effect: 'read' }, push: {} } } } },
     ['Untrusted: true` on mcp.git.tools.push.'],
   ],
-  [
-    'desk: flight',
-    'find',
-    { tools: { find }, agents: [flight] },
-    ['the entry of flight', "`effect: 'read'`"],
-  ],
-  ['desk: transfer_to_flight', 'find', { tools: { find }, handoffs: [flight] }, ["`effect: 'read'`"]],
+  ['desk: flight', 'find', { tools: { find }, agents: [flight] }, ['the entry of flight']],
+  ['desk: transfer_to_flight', 'find', { tools: { find }, handoffs: [flight] }, ['on tools.find.']],
   ['booking: hotel', 'its caller desk', { tools: { find }, agents: [booking] }, ['the entry of hotel']],
   ['desk: fetch', 'fetch', { tools: { fetch: fetchTool() } }, ['list the hosts in `allow`']],
   ['desk: git_*', 'git_*', { mcp: { git: { url, tools: 'all' } } }, ["in place of 'all'"]],
@@ -117,4 +113,48 @@ test('a plain object causes the warnings of defineTeam', () => {
   const warnings = findOperatorWaits(resolveConfig(config, __dirname).agents);
   expect(warnings).toHaveLength(1);
   expect(warnings).toEqual(findOperatorWaits(defineTeam(config).agents));
+});
+
+test.each<[string, object, string | undefined]>([
+  [
+    'a tool without `effect`',
+    { tools: { pay: base } },
+    "If pay changes nothing, set `effect: 'read'` on tools.pay.",
+  ],
+  [
+    'an agent in code',
+    { agents: [defineAgent({ ...code, name: 'look' })] },
+    "If look changes nothing, set `effect: 'read'` on the agent look.",
+  ],
+  [
+    'an MCP tool',
+    { mcp: { git: { url, tools: { log: {} } } } },
+    'If git_log changes nothing, and its server says so, set `hints: true` on mcp.git.',
+  ],
+  ['an MCP tool with `hints`', { mcp: { git: { url, tools: 'all', hints: true } } }, undefined],
+  ['a declared write', { tools: { pay: { ...base, effect: 'write' } } }, undefined],
+  [
+    'a tool with functions',
+    { tools: { pay: { ...base, effect: () => 'read', allowWritesAfterUntrusted: () => true } } },
+    undefined,
+  ],
+  ['a tool with `compensate`', { tools: { pay: { ...base, compensate: () => undefined } } }, undefined],
+  ['an agent with `compensate`', { board: true, agents: [flight] }, undefined],
+  ['a job', { agents: [{ agent: worker, background: true }] }, undefined],
+])('the advice for %s offers a read only if it may be one', (_what, options, first) => {
+  const [warning] = warnOf(makeAgent(options));
+  expect(warning?.fix.match(/^If \S+ changes nothing.*/)?.[0]).toBe(first);
+  expect(warning?.fix.includes('changes nothing')).toBe(first !== undefined);
+  expect(warning?.marks?.includes('// effect') ?? false).toBe(first?.includes('tools.') ?? false);
+});
+
+test('the block of marks changes nothing when it is pasted, and ends the warnings when it is uncommented', () => {
+  const options = {
+    tools: { find, 'pay-back': { ...base, approval: () => false } },
+    mcp: { git: { url, tools: { push: {} } }, wiki: { url, tools: 'all' } },
+  };
+  const { marks = '' } = warnOf(makeAgent(options)).at(-1) ?? {};
+  const paste = (text: string): object => runInNewContext(`({\n${text}\n})`, { ...options }) as object;
+  expect(paste(marks)).toEqual(options);
+  expect(warnOf(makeAgent(paste(marks.replaceAll('// trusted', 'trusted'))))).toEqual([]);
 });

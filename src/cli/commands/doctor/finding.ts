@@ -9,6 +9,8 @@ export interface Finding {
   readonly kind: 'ok' | 'warning' | 'failed';
   readonly message: string;
   readonly fix?: string;
+  /** Options of an agent to paste. */
+  readonly marks?: string;
 }
 
 /** Runs a check. An error becomes a finding. */

@@ -96,7 +96,7 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   return findings.some(({ kind }) => kind === 'failed') ? EXIT.failed : EXIT.done;
 }
 
-function print({ check, kind, message, fix }: Finding, output: Output): void {
+function print({ check, kind, message, fix, marks }: Finding, output: Output): void {
   const mark = {
     ok: output.paint('green', '✓'),
     warning: output.paint('yellow', '!'),
@@ -104,4 +104,5 @@ function print({ check, kind, message, fix }: Finding, output: Output): void {
   }[kind];
   for (const line of table([[`${mark} ${check.padEnd(13)}`, message]])) output.line(line);
   for (const line of fix?.split('\n') ?? []) output.line(`${' '.repeat(17)}→ ${line}`);
+  for (const line of marks?.split('\n') ?? []) output.line(`${' '.repeat(17)}${line}`);
 }

@@ -78,6 +78,7 @@ test('dev names the tools that can wait for an operator once, and doctor warns o
     kind: 'warning',
     message: expect.stringContaining('desk: save can wait'),
     fix: expect.stringContaining('tools.save'),
+    marks: expect.stringContaining("// effect: 'read',"),
   });
 
   const dev = cli.start(['dev', ...flags]);
