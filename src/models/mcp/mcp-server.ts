@@ -11,18 +11,18 @@ import { checkRights } from '../tools/model-tools';
 import type { ToolRights } from '../tools/tool-types';
 
 /**
- * Rights of an MCP tool. Its results are always untrusted text. Without `effect`, a tool with the server's
+ * Rights of an MCP tool. Without `effect` and `hints`, a tool with the server's
  * `readOnlyHint` may fail, repeat and overlap like a read, but it still asks after untrusted text.
  */
 export type McpToolRights = Pick<
   ToolRights,
-  'effect' | 'allowWritesAfterUntrusted' | 'approval' | 'repeatable' | 'onFailure'
+  'effect' | 'allowWritesAfterUntrusted' | 'approval' | 'trusted' | 'repeatable' | 'onFailure'
 >;
 
 interface CommonFields {
   /**
    * Tools to offer to the model, by their name on the server, each with its rights. `'all'` offers every tool
-   * with the effect `write`.
+   * with the server's defaults.
    */
   readonly tools: 'all' | Readonly<Record<string, McpToolRights>>;
   /**
@@ -30,6 +30,14 @@ interface CommonFields {
    * change, the step fails with ToolsChanged. Default: descriptions may change.
    */
   readonly pinned?: string;
+  /**
+   * Accepts the server's hints: a tool with `readOnlyHint` has `effect: 'read'`, and one with `idempotentHint` is
+   * `repeatable`. Your own rights override them, and `pinned` covers them. A read never asks after untrusted text, although
+   * its input reaches the server. Default false.
+   */
+  readonly hints?: boolean;
+  /** The default of `trusted` for the server's tools. Set it only if no stranger can write into their results. Default false. */
+  readonly trusted?: boolean;
   /** The default of `repeatable` for the server's tools, as for a server that clicks through web pages. Default false. */
   readonly repeatable?: boolean;
   /** The default of `onFailure` for the server's tools. Default `fail`. */
@@ -98,6 +106,8 @@ const COMMON = [
   'tools',
   'pinned',
   'shared',
+  'hints',
+  'trusted',
   'repeatable',
   'onFailure',
   'timeout',
@@ -109,6 +119,7 @@ const RIGHTS = [
   'effect',
   'allowWritesAfterUntrusted',
   'approval',
+  'trusted',
   'repeatable',
   'onFailure',
 ] satisfies (keyof McpToolRights)[];
@@ -190,8 +201,8 @@ export function isAuthProvider(value: unknown): boolean {
 }
 
 function checkCommon(agent: string, of: string, server: McpServer): void {
-  const { tools, pinned, shared = false, repeatable, onFailure } = server;
-  checkRights(agent, of, omitUndefined({ repeatable, onFailure }));
+  const { tools, pinned, shared = false, hints = false, trusted, repeatable, onFailure } = server;
+  checkRights(agent, of, omitUndefined({ trusted, repeatable, onFailure }));
   if (tools !== 'all' && (!isRecord(tools) || Object.keys(tools).length === 0)) {
     throw invalid(
       agent,
@@ -210,6 +221,7 @@ function checkCommon(agent: string, of: string, server: McpServer): void {
   if (pinned !== undefined && !isText(pinned))
     throw invalid(agent, `${of}.pinned`, 'a non-empty string', pinned);
   if (typeof shared !== 'boolean') throw invalid(agent, `${of}.shared`, 'true or false', shared);
+  if (typeof hints !== 'boolean') throw invalid(agent, `${of}.hints`, 'true or false', hints);
   const timeout = timeoutOf(server);
   if (!(timeout >= 1 && timeout <= TIMEOUT_MAXIMUM_MILLISECONDS)) {
     throw invalid(agent, `${of}.timeout`, '1 ms to 1 hour', server.timeout);

@@ -1,9 +1,11 @@
 /** Derives the rights of calls from the tools and delegates of a model agent. */
+import type { DecidedRights } from '../../storage/transcript/entries';
 import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
 import { countsAsWrite } from '../gate/writes';
 import type { Conversation } from '../loop/conversation-options';
 import { type CallRights, type RightsResolver, isGuardedWrite } from './call-rights';
+import { mayBeRead } from './may-be-read';
 import { isReadingTool } from './provider-tools';
 import type { ToolRights } from './tool-types';
 
@@ -11,6 +13,8 @@ export interface RightsSource extends Pick<Conversation<unknown>, 'rights' | 'se
   readonly delegates: Delegates;
   /** The names of all tools and delegates, including those that only a hook adds. */
   readonly names: ReadonlySet<string>;
+  /** The names of the tools whose rights the program sets. */
+  readonly markable: ReadonlySet<string>;
   readonly isDroppedWithAgent: (tool: string) => boolean;
 }
 
@@ -19,9 +23,15 @@ export class AgentRights implements RightsResolver {
 
   constructor(private readonly source: RightsSource) {}
 
-  resolveCall(name: string, granted: ToolRights, hasBegun: boolean): CallRights {
-    // A call stores no rights when it begins, and a deployment may have replaced its tool by a stand-in since.
-    return hasBegun ? { ...this.resolveTool(name), granted } : this.classify(name, granted);
+  resolveCall(name: string, granted: ToolRights, hasBegun: boolean, decided?: DecidedRights): CallRights {
+    const addDecided = (rights: ToolRights): ToolRights => (decided ? { ...rights, ...decided } : rights);
+    // A call stores only its decided rights, and a deployment may have replaced its tool by a stand-in since it began.
+    const ofTool = hasBegun ? this.source.rights(name) : granted;
+    return {
+      ...this.classify(name, addDecided(ofTool)),
+      granted: addDecided(granted),
+      ...(decided && { decided }),
+    };
   }
 
   resolveTool(name: string): CallRights {
@@ -36,7 +46,7 @@ export class AgentRights implements RightsResolver {
   }
 
   private classify(name: string, granted: ToolRights): CallRights {
-    const { delegates, names, settings, isDroppedWithAgent } = this.source;
+    const { delegates, names, markable, settings, isDroppedWithAgent } = this.source;
     const delegate = delegates.get(name);
     const isUnmarked = granted.effect !== 'read' && !isReadingTool(settings.tools?.[name]);
     const ofTool = isDroppedWithAgent(name) ? 'ownData' : 'outside';
@@ -50,6 +60,7 @@ export class AgentRights implements RightsResolver {
       isDeclared: names.has(name),
       isTolerated: (delegate ?? granted).onFailure === 'return',
       isLogged: isUnmarked || (delegate !== undefined && !delegate.background),
+      ...(markable.has(name) && mayBeRead(granted) && { mayBeRead: true }),
     };
   }
 }

@@ -1,5 +1,6 @@
 /** Lists the tools of a model agent with their rights, without opening a conversation or an MCP server. */
 import type { ToolSet } from 'ai';
+import { omitUndefined } from '../../core/values/omit-undefined';
 import { type CheckedAgent, readChecked } from '../checked-agent';
 import { listJobTools } from '../jobs/job-tools';
 import type { McpServers } from '../mcp/mcp-server';
@@ -8,6 +9,7 @@ import { MEMORY_RIGHTS } from '../memory/user-memory';
 import { FILE_TOOLS } from '../workspace/file-tools';
 import { SHELL_TOOL } from '../workspace/options';
 import { isRunByProvider } from './browser-tool';
+import { fixRights } from './declared-rights';
 import type { ToolApproval } from './tool-approval';
 import type { ToolRights } from './tool-types';
 import { BOARD_TOOLS } from '../board/post-note';
@@ -15,9 +17,12 @@ import { BOARD_TOOLS } from '../board/post-note';
 export interface DeclaredTool {
   /** The name that the model sees. `SERVER_*` means all tools of an MCP server. */
   readonly name: string;
+  /** The rights that hold for any call. */
   readonly rights: ToolRights;
   /** The place of its rights in the agent's options. Undefined if they are fixed. */
   readonly option: string | undefined;
+  /** The place of an MCP tool's server in the agent's options, unless that has `hints`. */
+  readonly hintsOption?: string | undefined;
   /** True if `option` accepts `trusted`. */
   readonly canBeTrusted?: boolean;
   /** `needsApproval` of an AI SDK tool. */
@@ -46,7 +51,7 @@ export function listDeclaredTools(agent: object): DeclaredTool[] {
     ...jobs,
     ...(space ? [{ name: SHELL_TOOL, rights: space.rights, option: 'workspace.rights' }] : []),
     ...fixed.map(([name, rights]) => ({ name, rights, option: undefined })),
-  ];
+  ].map((tool) => ({ ...tool, rights: fixRights(tool.rights) }));
 }
 
 function listOwnTools(definition: CheckedAgent<unknown, unknown>['definition']): DeclaredTool[] {
@@ -65,16 +70,26 @@ function listOwnTools(definition: CheckedAgent<unknown, unknown>['definition']):
 }
 
 function listMcpTools(servers: McpServers): DeclaredTool[] {
-  return Object.entries(servers).flatMap(([server, { tools }]): DeclaredTool[] => {
+  return Object.entries(servers).flatMap(([server, { tools, trusted, hints }]): DeclaredTool[] => {
     const option = `mcp.${server}.tools`;
+    const defaults = omitUndefined({ trusted });
+    const hintsOption = hints === undefined ? `mcp.${server}` : undefined;
     if (tools === 'all')
       return [
-        { name: `${server}_*`, rights: {}, option: `${option}.NAME (list the tools in place of 'all')` },
+        {
+          name: `${server}_*`,
+          rights: defaults,
+          option: `${option}.NAME (list the tools in place of 'all')`,
+          hintsOption,
+          canBeTrusted: true,
+        },
       ];
     return Object.entries(tools).map(([tool, rights]) => ({
       name: modelToolName(server, tool, Object.keys(tools)),
-      rights,
+      rights: { ...defaults, ...rights },
       option: `${option}.${tool}`,
+      hintsOption,
+      canBeTrusted: true,
     }));
   });
 }
