@@ -1,7 +1,8 @@
 import type { ToolSet } from 'ai';
-import { valueAt } from '../../core/values/json';
 import { readChecked } from '../checked-agent';
+import { fixRights } from '../tools/declared-rights';
 import { isReadingTool, providerToolNames } from '../tools/provider-tools';
+import type { ToolRights } from '../tools/tool-types';
 
 /**
  * Returns true for an agent in code with `effect: 'read'`, and a model agent whose tools and delegates only read.
@@ -17,7 +18,7 @@ export function isReadOnly(agent: object, { ignoresOwnData = false } = {}): bool
   const tools = 'agent' in definition ? ((definition.agent.tools ?? {}) as ToolSet) : {};
   return (
     providerToolNames(tools).every((name) => isReadingTool(tools[name]) || Object.hasOwn(rights, name)) &&
-    Object.values(rights).every((tool) => valueAt(tool, ['effect']) === 'read') &&
+    Object.values(rights).every((tool) => fixRights(tool as ToolRights).effect === 'read') &&
     [...delegates.values()].every((delegate) => isReadOnly(delegate.agent, { ignoresOwnData }))
   );
 }

@@ -70,7 +70,7 @@ function findSilence({ transcript, mayWrite }: WarningSource): Doubt[] {
   return isSilent && hasWritten ? [{ kind: 'silent' }] : [];
 }
 
-function findFailed(source: WarningSource, calls: readonly EndedCall[]): Doubt[] {
+function findFailed(source: WarningSource, calls: readonly LoggedCall[]): Doubt[] {
   const done = calls.filter(isDone);
   const failed = calls.filter((call) => !isDone(call));
   const isHandoff = ({ name = '' }: EndedCall): boolean => source.delegates.get(name)?.isHandoff === true;
@@ -81,21 +81,27 @@ function findFailed(source: WarningSource, calls: readonly EndedCall[]): Doubt[]
   return open.map((call) => describeFailure(source, call));
 }
 
-function describeFailure({ attempt, delegates }: WarningSource, { name, outcome }: EndedCall): Doubt {
+function describeFailure(
+  { attempt, delegates }: WarningSource,
+  { name, outcome, rights }: LoggedCall,
+): Doubt {
   const isRefused = countAs(outcome) === 'refused';
   const delegate = delegates.get(name ?? '');
   const { handoffLimit: limit } = attempt;
   const circle = limit !== undefined && 'agents' in limit ? limit.agents : undefined;
   if (isRefused && delegate?.isHandoff && circle?.includes(delegate.agent.name))
     return { kind: 'handoffCircle', name: delegate.agent.name };
-  return { kind: isRefused ? 'refusedCall' : 'failedCall', ...omitUndefined({ name }) };
+  if (isRefused) return { kind: 'refusedCall', ...omitUndefined({ name }) };
+  return { kind: 'failedCall', ...omitUndefined({ name, mayBeRead: rights.mayBeRead }) };
 }
 
 /** Finds the failed calls that are counted but not logged, such as those of a read that has since become a write. */
 function findUnlogged({ transcript, tools, delegates, mayWrite }: WarningSource): Doubt[] {
   const logged = new Set(tools.log.calls.filter((call) => !isDone(call)).map(({ name }) => name));
+  // The unlogged calls of a tool with an `effect` function are its reads.
+  const isWrite = (name: string): boolean => mayWrite(name) && !tools.findRights(name).decideCall;
   const matters = (name: string | undefined): boolean =>
-    name === undefined || delegates.has(name) || (mayWrite(name) && !tools.workspace?.has(name));
+    name === undefined || delegates.has(name) || (isWrite(name) && !tools.workspace?.has(name));
   const counts = (transcript.state.calls ?? []).filter(hasUnfinishedCalls);
   const unlogged = counts.filter(({ name }) => matters(name) && !logged.has(name));
   return unlogged.map(({ name }) => ({ kind: 'failedCall', ...omitUndefined({ name }) }));
@@ -113,7 +119,7 @@ function findIdle({ tools }: WarningSource, calls: readonly LoggedCall[]): Doubt
 function findUncertain(calls: readonly LoggedCall[]): Doubt[] {
   return calls.flatMap(({ name, outcome, rights }): Doubt[] => {
     if (name === undefined || !hasFailedWithEffect(outcome) || !isCheckedWrite(rights)) return [];
-    return [{ kind: 'uncertainWrite', name }];
+    return [{ kind: 'uncertainWrite', name, ...omitUndefined({ mayBeRead: rights.mayBeRead }) }];
   });
 }
 

@@ -99,6 +99,7 @@ export function planCall(
   const isRepeat = verdict.kind === 'reuse' && verdict.reason === 'repeat';
   const terms = begun?.asks === undefined ? describeUse(call, input, requested, verdict.terms) : begun;
   const ordering = omitUndefined({
+    decided: admitted.rights.decided,
     reuses: isRepeat || undefined,
     resolutions:
       rights.hasNoKey && countsAsWrite(rights) && verdict.kind !== 'reuse' ? resolutions : undefined,

@@ -4,6 +4,7 @@ import type { Ask } from '../../activities/questions/ask';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { parseJson, shownJson } from '../../core/values/json';
 import { withPurpose } from '../../core/task/question-purpose';
+import { type ScopeFields, type TaskScope, scopeFields } from '../../core/task/task-scope';
 import { parseOrigin } from './text-origin';
 import { wording } from '../../util/wording';
 
@@ -11,7 +12,7 @@ import { wording } from '../../util/wording';
 export type ToolApproval<Input = unknown> =
   | boolean
   // The type of a method keeps a tool with a specific input assignable to `ModelTool`.
-  | { check(input: Input): boolean | PromiseLike<boolean> }['check'];
+  | { check(input: Input, scope: ScopeFields): boolean | PromiseLike<boolean> }['check'];
 
 /** The `about` of the question with which a person approves a tool call. */
 export interface ToolApprovalRequest {
@@ -37,13 +38,14 @@ export async function needsApproval(
   { calls }: Pick<AgentContext, 'calls'>,
   { tool, input }: ToolApprovalRequest,
   rules: readonly ToolApproval[],
+  scope: TaskScope,
 ): Promise<boolean> {
   if (rules.includes(true)) return true;
   const checks = rules.filter((rule) => typeof rule === 'function');
   if (checks.length === 0) return false;
   const run = async (): Promise<boolean> => {
     for (const check of checks) {
-      const needed: unknown = await check(input);
+      const needed: unknown = await check(input, scopeFields(scope));
       if (needed === true) return true;
       if (needed === false) continue;
       throw new CadreError(
