@@ -33,6 +33,7 @@ const TEAM_RATIONALES: ReadonlyMap<string, string> = new Map([
   ['personAnswered', 'A person answered'],
   ['steered', 'The caller sent a text while the step ran'],
   ['summaryFailed', 'A summary of the conversation failed'],
+  ['toolAllowed', 'A person allowed a tool for the rest of a step'],
   ['toolRefused', 'A call of a tool was refused'],
 ]);
 

@@ -23,7 +23,7 @@ import { endCall } from '../tools/end-call';
 import { hashKnownAddresses } from '../tools/known-addresses';
 import type { ToolRun } from '../tools/tool-run';
 import type { RecordedOutput } from '../tools/tool-types';
-import { approveDelegate } from './approve-delegate';
+import { approveDelegate, resumeDelegate } from './approve-delegate';
 import { classifyDelegateCall, keepsKey } from './classify-delegate-call';
 import { describeTrustRights } from './code-delegates';
 import { showFailure, showOutput, showReused } from './delegate-texts';
@@ -80,6 +80,7 @@ export async function callDelegate(
   if (verdict.kind === 'reuse') return reuseResult(run, call, delegate, run.history?.findResult(compared));
   // The task itself asks for a delegate's own approval.
   if (delegate.approval === undefined && record === undefined) await approveDelegate(run, call, verdict);
+  if (record !== undefined) await resumeDelegate(run, call);
   admission.admitNext();
   const firstTry = history && findKeptKey(name, history);
   const options = {

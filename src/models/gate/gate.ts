@@ -5,16 +5,18 @@
  * Three later steps can still stop a call: the user's approval functions and `toolApproval` (`tools/call-tool.ts`), a
  * person's answer, and the task, which has the last word on its room. The task also asks for a delegate's own approval.
  *
- * The first rule that parks, refuses or reuses decides. Otherwise the call asks if any rule asks.
+ * The first rule that parks, refuses or reuses decides. Otherwise the call asks if any rule asks, unless a person has
+ * answered all those rules with `always` (`allowance.ts`).
  */
 import { guardAddress } from './address-rule';
+import { findScope } from './allowance';
 import { askByApproval } from './approval-rule';
 import { refuseByCalls } from './calls-rule';
 import { refuseAtLimit } from './limit-rule';
 import { guardPartialWork } from './partial-work-rule';
 import { askInFork, askInReplacement, reuseInReplacement } from './restart-rules';
 import { applyTrust } from './trust-rule';
-import type { GateFacts, Rule, Terms, Verdict } from './types';
+import type { GateFacts, Rule, Ruling, Terms, Verdict } from './types';
 import { guardUnknownOutcome } from './unknown-outcome-rule';
 import { guardEqualWrite, refuseAfterFailure, refuseAfterNo } from './write-rules';
 
@@ -35,7 +37,7 @@ const RULES: readonly Rule[] = [
 ];
 
 export function decideCall(facts: GateFacts): Verdict {
-  const rulings = RULES.flatMap((rule) => rule(facts) ?? []);
+  const rulings = applyRules(facts);
   const questions = rulings.filter((ruling) => ruling.kind === 'ask');
   const final = rulings.find((ruling) => ruling.kind !== 'ask');
   const terms = joinTerms(questions.map((question) => question.terms));
@@ -45,12 +47,21 @@ export function decideCall(facts: GateFacts): Verdict {
     const asks = approval !== undefined && terms.asks === 'always' ? 'always' : stored.asks;
     return { ...(final ?? { kind: 'ask', reason: 'stored' }), terms: { ...stored, asks } };
   }
-  return { ...(final ?? questions[0] ?? { kind: 'run' }), terms };
+  const scope = findScope(facts, questions);
+  return { ...(final ?? questions[0] ?? { kind: 'run' }), terms, ...(scope !== undefined && { scope }) };
 }
 
 /** Returns true if any rule asks, even if another one would refuse the call or reuse a result. */
 export function hasQuestion(facts: GateFacts): boolean {
-  return RULES.some((rule) => rule(facts)?.kind === 'ask');
+  return applyRules(facts).some(({ kind }) => kind === 'ask');
+}
+
+function applyRules(facts: GateFacts): Ruling[] {
+  const rulings = RULES.flatMap((rule) => rule(facts) ?? []);
+  const questions = rulings.filter((ruling) => ruling.kind === 'ask');
+  const scope = findScope(facts, questions);
+  const isAllowed = scope !== undefined && facts.allowed?.includes(scope) === true;
+  return isAllowed ? rulings.filter(({ kind }) => kind !== 'ask') : rulings;
 }
 
 function joinTerms(all: readonly Terms[]): Terms {

@@ -9,14 +9,14 @@ import type { ToolRun } from '../tools/tool-run';
 import { decideCall, hasQuestion } from './gate';
 import type { GateFacts, Refusal, Untrusted, Verdict } from './types';
 
-export interface GatedCall extends Omit<GateFacts, 'untrusted' | 'count'> {
+export interface GatedCall extends Omit<GateFacts, 'untrusted' | 'allowed' | 'count'> {
   readonly requested: RequestedCall | undefined;
   /** The key of the replaced agent's call whose result this one would get. */
   readonly reusedKey?: string | undefined;
 }
 
 /** The facts about a call that are known before its input. */
-export type AnnouncedCall = Omit<GateFacts, 'untrusted' | 'count' | 'history' | 'hasBegun'>;
+export type AnnouncedCall = Omit<GateFacts, 'untrusted' | 'allowed' | 'count' | 'history' | 'hasBegun'>;
 
 const REFUSED = { kind: 'refused', effect: 'none' } as const;
 
@@ -39,6 +39,7 @@ export function passGate(tools: ToolRun, { requested, reusedKey, ...call }: Gate
   const verdict = decideCall({
     ...call,
     untrusted: readUntrusted(tools),
+    allowed: tools.trust.state.allowed,
     count: counter?.findRoom(call.name, requested, reusedKey, isHandoff),
   });
   // A call at a limit of the task is counted, because it may put a `min` out of reach.
@@ -61,7 +62,7 @@ export function mayAsk(tools: ToolRun, call: AnnouncedCall): boolean {
 }
 
 function toFacts(tools: ToolRun, call: AnnouncedCall): GateFacts {
-  return { ...call, hasBegun: false, untrusted: readUntrusted(tools) };
+  return { ...call, hasBegun: false, untrusted: readUntrusted(tools), allowed: tools.trust.state.allowed };
 }
 
 function readUntrusted(tools: ToolRun): Untrusted | undefined {

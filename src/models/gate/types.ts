@@ -22,6 +22,8 @@ export interface GateFacts {
   readonly stored?: Terms | undefined;
   /** Present if the model had read untrusted text when it gave its answer. */
   readonly untrusted?: Untrusted | undefined;
+  /** The scopes that people have allowed with the answer `always`. */
+  readonly allowed?: readonly string[] | undefined;
   /** True if the call sends a web address that a model has written first. */
   readonly hasNewAddress?: boolean | undefined;
   /** Present if the agent has the option `calls` or `check`. */
@@ -122,6 +124,7 @@ export type Ruling =
         | 'fork'
         | 'replacement'
         | 'repeat'
+        | 'unfinishedRepeat'
         | 'partialWork'
         | 'unknownOutcome'
         | 'stored';
@@ -131,5 +134,8 @@ export type Ruling =
 /** Returns undefined if it has no objection. */
 export type Rule = (facts: GateFacts) => Ruling | undefined;
 
-/** `terms` are those of all rules that ask. */
-export type Verdict = (Ruling | { readonly kind: 'run' }) & { readonly terms: Terms };
+/** `terms` are those of all rules that ask. `scope`: present if a new question offers `always`. */
+export type Verdict = (Ruling | { readonly kind: 'run' }) & {
+  readonly terms: Terms;
+  readonly scope?: string;
+};

@@ -50,7 +50,8 @@ export const guardEqualWrite: Rule = (facts) => {
   const isStale = hasChanged || last.workspace !== history.workspace;
   if (!isStale && !last.isOfOtherAgent && judgeRepeat(last) === 'reuse')
     return { kind: 'reuse', reason: 'repeat' };
-  return { kind: 'ask', reason: 'repeat', terms: { asks: 'always', repeats: true } };
+  const reason = isFinished(last.outcome) ? 'repeat' : 'unfinishedRepeat';
+  return { kind: 'ask', reason, terms: { asks: 'always', repeats: true } };
 };
 
 /** The second try of a call that has failed keeps its key, so that the service does not repeat what the first has done. */

@@ -13,6 +13,7 @@ import { countsAsWrite, identifyStepCall, identifyToolCall } from '../gate/write
 import type { RequestedCall } from '../loop/open-step';
 import type { CallRights } from './call-rights';
 import { reachesAnyHost, sendsNewAddress } from './known-addresses';
+import { makeQuestionTerms } from './question-terms';
 import { findReplacedCaller, findReplacedResult, makeToolKey } from './replaced-writes';
 import type { ToolApproval, ToolApprovalRequest } from './tool-approval';
 import { keepTypes, splitName } from './tool-names';
@@ -98,6 +99,8 @@ export function planCall(
   if (requested !== undefined) requested.names = { id, asker, first };
   const isRepeat = verdict.kind === 'reuse' && verdict.reason === 'repeat';
   const terms = begun?.asks === undefined ? describeUse(call, input, requested, verdict.terms) : begun;
+  // Only a call that stores its terms now gets these. The question of any other call may be open.
+  const question = requested?.hasBegun === false ? makeQuestionTerms(tools, requested, verdict) : {};
   const ordering = omitUndefined({
     reuses: isRepeat || undefined,
     resolutions:
@@ -113,7 +116,7 @@ export function planCall(
     sent,
     requested,
     position,
-    use: { ...terms, ...ordering, id, asker, first },
+    use: { ...terms, ...question, ...ordering, id, asker, first },
     rules: verdict.kind === 'ask' ? chooseRules(verdict.terms, own) : [],
     reused: verdict.kind === 'reuse' ? reused : undefined,
     isAfterUntrusted: tools.trust.hasReadUntrusted,

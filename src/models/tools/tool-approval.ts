@@ -4,6 +4,8 @@ import type { Ask } from '../../activities/questions/ask';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { parseJson, shownJson } from '../../core/values/json';
 import { withPurpose } from '../../core/task/question-purpose';
+import type { QuestionTerms } from '../../storage/transcript/entries';
+import { describeAllowance } from './allowances';
 import { parseOrigin } from './text-origin';
 import { wording } from '../../util/wording';
 
@@ -22,7 +24,15 @@ export interface ToolApprovalRequest {
   readonly input: unknown;
   /** Present if the call asks only because the model has read untrusted text: the origin of that text. */
   readonly untrusted?: string;
+  /**
+   * The writes that follow in the same answer of the model, with their inputs as it sent them. Absent if there are none.
+   * The answer `yes` does not approve them. Inputs beyond 512 KiB in total are left out.
+   */
+  readonly laterWrites?: readonly { readonly tool: string; readonly input?: unknown }[];
 }
+
+/** The means to ask about one call. `scope`: present if the person may answer `always`. */
+type Asking = Pick<AgentContext, 'ask' | 'decide'> & Pick<QuestionTerms, 'scope'>;
 
 export const ADDRESS_ADVICE =
   'A model has written this address, so it may carry data. If you trust its host, list it in `allow`.';
@@ -65,7 +75,7 @@ export async function needsApproval(
 
 /** Asks a person to approve one call. Returns the refusal for the model, or undefined after an approval. */
 export function approveCall(
-  context: Pick<AgentContext, 'ask' | 'decide'>,
+  context: Asking,
   request: ToolApprovalRequest,
   afterUntrusted: boolean,
 ): Promise<string | undefined> {
@@ -78,7 +88,7 @@ export function approveCall(
  * model, also if there is no answer in time. Steps may be waiting for this question, so its text and `about` must not change.
  */
 export async function approveAfterUntrusted(
-  context: Pick<AgentContext, 'ask' | 'decide'>,
+  context: Asking,
   request: ToolApprovalRequest,
   origin: string,
   advice = explainTrust(origin, request.tool),
@@ -104,6 +114,16 @@ export function addRepeatNote(ask: Ask): Ask {
     ask({
       ...asked,
       question: `${asked.question} An equal call has already run. If such repeats are wanted, set \`repeatable: true\` on it.`,
+    });
+}
+
+/** Adds the meaning of `always` to a question that offers it. Steps may be waiting for it, so its text must not change. */
+export function addAlwaysNote(ask: Ask, { scope }: QuestionTerms): Ask {
+  if (scope === undefined) return ask;
+  return (asked) =>
+    ask({
+      ...asked,
+      question: `${asked.question} The answer "always" allows ${scope} with any input, for the rest of this step.`,
     });
 }
 
@@ -147,22 +167,27 @@ export function refusalByRule(
 }
 
 async function refusalOf(
-  { ask, decide }: Pick<AgentContext, 'ask' | 'decide'>,
+  { ask, decide, scope }: Asking,
   tool: string,
   warning: string,
   about: unknown,
   answerWithin?: typeof ANSWER_WITHIN,
 ): Promise<string | undefined> {
-  const { answer, note } = await ask(
+  const given = await ask(
     withPurpose('toolApproval', {
       name: 'approval',
       question: `May the tool ${tool} run with this input?${warning}`,
-      options: ['yes', 'no'],
+      options: scope === undefined ? ['yes', 'no'] : ['yes', 'no', 'always'],
       about,
       ...(answerWithin && { answerWithin }),
     }),
   );
+  const { answer, note } = given;
   if (answer === 'yes') return undefined;
+  if (answer === 'always' && scope !== undefined) {
+    decide(describeAllowance(scope, given));
+    return undefined;
+  }
   const rationale = wording(
     `A person refused this call of the tool ${tool}${note === '' ? '' : `: ${note}`}`,
     { refusedBy: 'person', note },

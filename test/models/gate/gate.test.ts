@@ -10,6 +10,7 @@ const PAGE_IN_VOTE = { untrusted: { cause: undefined, origin: 'a page' } };
 const MAIL = { untrusted: { cause: 'a mail', origin: 'a mail', delegateCause: 'a mail' } };
 const RECEIPT = { untrusted: { cause: 'a receipt', origin: undefined } };
 const FETCH = { ...READ, hasNewAddress: true };
+const ALLOWED = { allowed: ['the tool pay'] };
 const FULL = { count: { min: 1, max: 1, fits: false, missing: '' } };
 const UNMET = { count: { min: 0, max: Infinity, fits: true, missing: 'hotel (1 more call)' } };
 
@@ -114,7 +115,7 @@ const ROWS: Row[] = [
     after([SAME, { ...SAME, outcome: { kind: 'reused', from: 'equalCall' } }]),
     'ask repeat',
   ],
-  ['an equal write of unknown outcome', after([{ ...SAME, ...UNCERTAIN }]), 'ask repeat'],
+  ['an equal write of unknown outcome', after([{ ...SAME, ...UNCERTAIN }]), 'ask unfinishedRepeat'],
   ['an equal write that is repeatable', { ...after([SAME]), rights: { repeatable: true } }, 'run'],
   ['an equal write that began under an earlier release', { ...after([SAME]), hasBegun: true }, 'run'],
   ['an equal read', after([SAME], [], { isWrite: false }), 'run'],
@@ -163,6 +164,34 @@ const ROWS: Row[] = [
     after([{ ...SAME, outcome: { kind: 'skipped', after: 'no' } }]),
     'run',
   ],
+
+  ['an allowed write after untrusted text', { ...PAGE, ...ALLOWED }, 'run'],
+  ['allowed code after untrusted text', { ...MAIL, ...DELEGATE, ...ALLOWED }, 'run'],
+  ['an allowed repeat', { ...after([SAME, OTHER]), ...ALLOWED }, 'run'],
+  ['the first repeat of an allowed write', { ...after([SAME]), ...ALLOWED }, 'reuse repeat'],
+  ['another write than the allowed one', { ...PAGE, ...ALLOWED, name: 'mail' }, 'ask trust'],
+  ['an allowed write with an approval', { ...PAGE, ...ALLOWED, approval: 'byRule' }, 'ask trust'],
+  ['a new address of an allowed tool', { ...PAGE, ...FETCH, ...ALLOWED }, 'ask address'],
+  [
+    'an allowed write that is uncertain',
+    { ...after([{ ...SAME, ...UNCERTAIN }]), ...ALLOWED },
+    'ask unfinishedRepeat',
+  ],
+  [
+    'an allowed write that is unanswered',
+    { ...MCP, ...after([{ ...SAME, ...UNANSWERED }]), ...ALLOWED },
+    'ask unknownOutcome',
+  ],
+  ['an allowed MCP write after a kill', { ...MCP, ...KILLED, ...ALLOWED }, 'park unknownOutcome'],
+  [
+    'an allowed delegate after its partial work',
+    { ...after([PARTIAL]), ...DELEGATE, ...ALLOWED },
+    'ask partialWork',
+  ],
+  ['an allowed write of a replacement', { replaced: { hasResult: false }, ...ALLOWED }, 'ask replacement'],
+  ['an allowed write in a fork', { wasUsedBeforeFork: true, ...ALLOWED }, 'ask fork'],
+  ['an allowed write after a no', { ...after([{ ...SAME, ...NO }]), ...ALLOWED }, 'refuse no'],
+  ['an allowed write beyond its max', { ...PAGE, ...FULL, ...ALLOWED }, 'refuse calls'],
 
   [
     'a call whose approval a deployment has removed',

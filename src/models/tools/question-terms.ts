@@ -1,0 +1,51 @@
+/**
+ * The parts of a question that depend on its call: the answer `always` and the later writes. They are stored
+ * with the call's terms, so a deployment changes no open question.
+ */
+import { jsonBytes } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { QuestionTerms } from '../../storage/transcript/entries';
+import type { Verdict } from '../gate/types';
+import type { RequestedCall } from '../loop/open-step';
+import { isGuardedWrite } from './call-rights';
+import type { ToolApprovalRequest } from './tool-approval';
+import type { ToolRun } from './tool-run';
+
+/** Half of the limit of a question's `about`. */
+const INPUTS_MAXIMUM_BYTES = 512 * 1024;
+
+/** Returns the terms of a new call's question. */
+export function makeQuestionTerms(
+  tools: ToolRun,
+  requested: RequestedCall,
+  verdict: Verdict,
+): QuestionTerms {
+  if (verdict.kind !== 'ask') return {};
+  const later = tools.listCallsAfter(requested).flatMap(({ call }, index) => {
+    const rights = tools.rights?.resolveTool(call.toolName);
+    return rights !== undefined && isGuardedWrite(rights) && !call.providerExecuted ? [index] : [];
+  });
+  return omitUndefined({
+    scope: verdict.scope,
+    later: later.length > 0 ? later : undefined,
+  });
+}
+
+/** Returns the request with the later writes that the terms name. */
+export function addLaterWrites(
+  tools: ToolRun,
+  requested: RequestedCall | undefined,
+  { later }: QuestionTerms,
+  request: ToolApprovalRequest,
+): ToolApprovalRequest {
+  if (requested === undefined || later === undefined) return request;
+  const writes = tools.listCallsAfter(requested).filter((_call, index) => later.includes(index));
+  let room = INPUTS_MAXIMUM_BYTES - jsonBytes(request);
+  const laterWrites = writes.map(({ call: { toolName: tool }, sent: input }) => {
+    const bytes = jsonBytes(input);
+    if (bytes > room) return { tool };
+    room -= bytes;
+    return { tool, input };
+  });
+  return { ...request, laterWrites };
+}
