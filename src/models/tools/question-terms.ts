@@ -1,5 +1,5 @@
 /**
- * The parts of a question that depend on its call: the answer `always` and the later writes. They are stored
+ * The parts of a question that depend on its call: the answer `always`, the later writes and the advice. They are stored
  * with the call's terms, so a deployment changes no open question.
  */
 import { jsonBytes } from '../../core/values/json';
@@ -10,24 +10,28 @@ import type { RequestedCall } from '../loop/open-step';
 import { isGuardedWrite } from './call-rights';
 import type { ToolApprovalRequest } from './tool-approval';
 import type { ToolRun } from './tool-run';
+import type { ToolCall } from './tool-types';
 
 /** Half of the limit of a question's `about`. */
 const INPUTS_MAXIMUM_BYTES = 512 * 1024;
 
-/** Returns the terms of a new call's question. */
+/** Returns the terms of a new call's question. `tool`: absent for a delegate or a handoff. */
 export function makeQuestionTerms(
   tools: ToolRun,
   requested: RequestedCall,
   verdict: Verdict,
+  tool?: Pick<ToolCall, 'rights' | 'step'>,
 ): QuestionTerms {
   if (verdict.kind !== 'ask') return {};
   const later = tools.listCallsAfter(requested).flatMap(({ call }, index) => {
     const rights = tools.rights?.resolveTool(call.toolName);
     return rights !== undefined && isGuardedWrite(rights) && !call.providerExecuted ? [index] : [];
   });
+  const hasAdvice = verdict.terms.cause !== undefined || verdict.terms.repeats === true;
   return omitUndefined({
     scope: verdict.scope,
     later: later.length > 0 ? later : undefined,
+    mayBeRead: (hasAdvice && tool !== undefined && mayBeRead(tool)) || undefined,
   });
 }
 
@@ -48,4 +52,9 @@ export function addLaterWrites(
     return { tool, input };
   });
   return { ...request, laterWrites };
+}
+
+/** Returns true if neither the program nor an MCP server says that the tool writes. */
+function mayBeRead({ rights, step }: Pick<ToolCall, 'rights' | 'step'>): boolean {
+  return rights.effect === undefined && step === undefined && !rights.writeHint;
 }

@@ -109,11 +109,11 @@ export async function approveAfterUntrusted(
 }
 
 /** Adds the reason to the approval of a repeated write. Steps may be waiting for this question, so its text must not change. */
-export function addRepeatNote(ask: Ask): Ask {
+export function addRepeatNote(ask: Ask, firstAdvice = ''): Ask {
   return (asked) =>
     ask({
       ...asked,
-      question: `${asked.question} An equal call has already run. If such repeats are wanted, set \`repeatable: true\` on it.`,
+      question: `${asked.question} An equal call has already run. ${firstAdvice}If such repeats are wanted, set \`repeatable: true\` on it.`,
     });
 }
 
@@ -127,8 +127,13 @@ export function addAlwaysNote(ask: Ask, { scope }: QuestionTerms): Ask {
     });
 }
 
+/** Returns the sentence that precedes all other advice, because its mark is the smallest. It may be empty. */
+export function adviseRead(tool: string, { mayBeRead }: QuestionTerms): string {
+  return mayBeRead ? `If ${tool} changes nothing, set \`effect: 'read'\` on it. ` : '';
+}
+
 /** Tells the team's developer how to avoid the question. */
-function explainTrust(origin: string, tool: string): string {
+export function explainTrust(origin: string, tool: string): string {
   const source = parseOrigin(origin);
   if (source !== undefined)
     return `If you wrote the ${source.kind} ${source.name} and it returns only your own data, set \`trusted: true\` on it.`;

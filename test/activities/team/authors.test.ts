@@ -46,7 +46,7 @@ describe('the advice of a question', () => {
     const look = { description: 'Reads', input: z.object({}), effect: 'read', run: () => 'a page' };
     const lead = makeAgent('lead', ['look', 'payer'], { trusted: true, agents: [payer], tools: { look } });
     await expect(run([lead], (_input, { call }) => call(lead, 'Hello'))).rejects.toThrow(
-      /not trusted\. If pay is harmless/,
+      /not trusted\. If pay changes nothing, [^.]+\. If pay is harmless/,
     );
   });
 
@@ -68,7 +68,7 @@ describe('the advice of a question', () => {
     await expect(callAgent(deploy(false), 'Go', { artifacts })).rejects.toThrow('If you wrote the tool look');
     const answers = { '2.approval': 'yes' };
     await expect(callAgent(deploy(true), 'Go', { artifacts, attempt: 2, answers })).rejects.toThrow(
-      'earlier text of the tool look, which is not trusted. If pay is harmless',
+      "earlier text of the tool look, which is not trusted. If pay changes nothing, set `effect: 'read'` on it. If pay is harmless",
     );
   });
 });

@@ -37,4 +37,4 @@ export function makeComplaint(support: ReturnType<typeof makeSupport>) {
 }
 
 export const QUESTION =
-  'May the tool refund run with this input? The model has read the result of the tool order, which is not trusted. If you wrote the tool order and it returns only your own data, set `trusted: true` on it. The answer "always" allows the tool refund with any input, for the rest of this step.';
+  'May the tool refund run with this input? The model has read the result of the tool order, which is not trusted. If refund changes nothing, set `effect: \'read\'` on it. If you wrote the tool order and it returns only your own data, set `trusted: true` on it. The answer "always" allows the tool refund with any input, for the rest of this step.';

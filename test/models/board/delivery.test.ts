@@ -157,7 +157,7 @@ test('a write runs before the first note, and asks after that of a trusted agent
   // The task ends at the question only when its other step has ended.
   pauses = [() => peer.post('Pay again').then(() => peer.end.resolve('completes'))];
   await expect(run()).rejects.toThrow(
-    'The model has read a note on the board, which is not trusted. If pay is harmless',
+    "The model has read a note on the board, which is not trusted. If pay changes nothing, set `effect: 'read'` on it. If pay is harmless",
   );
   expect(paid).toBe(1);
   expect(textsOf(requests.at(-1)).at(-1)).toBe('Posted.');

@@ -250,3 +250,24 @@ test.each(['mail', 'seat', 'visa', 'pay'])('the question about %s lists the late
     },
   });
 });
+
+test.each<[string, () => AnyAgent, Move[], boolean]>([
+  ['a tool without `effect`', makeLead, ['page', 'mail'], true],
+  ['its repeat', makeLead, onOffOn('mail'), true],
+  ['a tool of a ToolLoopAgent', wrap, ['page', 'mail'], true],
+  ['an MCP tool that its server calls a read', withServers, ['page', 'a_list'], true],
+  ['an MCP tool without hints', withServers, ['page', 'a_plain'], true],
+  ['an MCP tool that its server calls a write', withServers, ['page', 'a_put'], false],
+  ['a tool that the program calls a write', makeLead, ['page', 'post'], false],
+  ['a tool with compensate', makeLead, ['page', 'seat'], false],
+  ['its repeat', makeLead, onOffOn('seat'), false],
+  ['a delegate', makeLead, ['page', 'visa'], false],
+])(
+  "the advice about %s begins with `effect: 'read'` only if that is safe",
+  async (_title, make, moves, isSafe) => {
+    const { question } = await readQuestion(make(), moves);
+    const advice = question.slice(question.indexOf(' If ') + 1);
+    expect(/^If \w+ changes nothing, set `effect: 'read'` on it\. If /.test(advice)).toBe(isSafe);
+    expect(question.includes('effect')).toBe(isSafe);
+  },
+);
