@@ -5,13 +5,13 @@
  * 2. In the open answer, each attempt restores an allowance at the call that got it, so earlier calls never see it.
  *    A tool has it in its record. A delegate has no record before its step ends, so its allowance is stored here.
  */
-import type { Answer } from '../../activities/questions/ask';
 import type { Decision } from '../../core/event-log/decision';
 import { canonicalJson } from '../../core/values/json';
 import { linkToOwner, ownerOfAction } from '../../storage/owner-folder';
 import { fromRecord, toRecord } from '../../storage/records/record-list';
 import { digest } from '../../util/digest';
 import type { RequestedCall } from '../loop/open-step';
+import { TOOL_ALLOWED } from './tool-approval';
 import type { ToolRun } from './tool-run';
 
 /** A question's offer of `always`, and the decisions that its answer has led to. */
@@ -20,20 +20,9 @@ interface Offer {
   readonly decisions: readonly Decision[];
 }
 
-const ALLOWED = 'toolAllowed';
-
-/** Returns the entry for the task's log. */
-export function describeAllowance(scope: string, { by, note }: Answer): Decision {
-  return {
-    type: ALLOWED,
-    rationale: `${by === '' ? 'A person' : by} allowed ${scope} for the rest of the step`,
-    evidence: { by, note },
-  };
-}
-
 /** Adds the allowance to the conversation if the person has answered `always`. Returns true in that case. */
 export function noteAllowance({ trust: { state } }: ToolRun, { scope, decisions }: Offer): boolean {
-  if (scope === undefined || !decisions.some(({ type }) => type === ALLOWED)) return false;
+  if (scope === undefined || !decisions.some(({ type }) => type === TOOL_ALLOWED)) return false;
   state.allowed = [...new Set(state.allowed).add(scope)];
   return true;
 }

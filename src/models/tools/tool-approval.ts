@@ -1,11 +1,11 @@
 /** Asks a person before a tool runs. */
 import type { AgentContext } from '../../activities/agent-context';
-import type { Ask } from '../../activities/questions/ask';
+import type { Answer, Ask } from '../../activities/questions/ask';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import { parseJson, shownJson } from '../../core/values/json';
 import { withPurpose } from '../../core/task/question-purpose';
 import type { QuestionTerms } from '../../storage/transcript/entries';
-import { describeAllowance } from './allowances';
+import type { Decision } from '../../core/event-log/decision';
 import { parseOrigin } from './text-origin';
 import { wording } from '../../util/wording';
 
@@ -36,6 +36,9 @@ type Asking = Pick<AgentContext, 'ask' | 'decide'> & Pick<QuestionTerms, 'scope'
 
 export const ADDRESS_ADVICE =
   'A model has written this address, so it may carry data. If you trust its host, list it in `allow`.';
+
+/** Decision type for the answer `always`. */
+export const TOOL_ALLOWED = 'toolAllowed';
 
 const ANSWER_WITHIN = '24 hours';
 
@@ -199,6 +202,15 @@ async function refusalOf(
   );
   decide({ type: 'toolRefused', rationale });
   return rationale;
+}
+
+/** Returns the entry of an allowance in the task's log. */
+function describeAllowance(scope: string, { by, note }: Answer): Decision {
+  return {
+    type: TOOL_ALLOWED,
+    rationale: `${by === '' ? 'A person' : by} allowed ${scope} for the rest of the step`,
+    evidence: { by, note },
+  };
 }
 
 function parseSent(sent: unknown): unknown {
