@@ -338,7 +338,9 @@ export class World {
     const draw = Buffer.from(digest(`${this.team.seed} ${JSON.stringify(input ?? text)}`, 8)).reduce(
       (a, b) => a + b,
     );
-    const choices = ['yes', ...(options.length > 0 ? options : ['yes', 'no'])];
+    // The rules of this world expect one answer per call.
+    const offered = options.filter((option) => option !== 'always');
+    const choices = ['yes', ...(offered.length > 0 ? offered : ['yes', 'no'])];
     const call = this.findAskedCall(step, input);
     const verdict = call && 'verdict' in call.move ? call.move.verdict : undefined;
     if (verdict === 'never') return;

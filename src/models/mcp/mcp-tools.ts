@@ -99,7 +99,7 @@ export async function openMcpTools(
             signal,
           }),
       } as unknown as AiTool;
-      rights[known] = rightsOf(server, tool.name, tool);
+      rights[known] = { ...rightsOf(server, tool.name, tool), server: name };
     }
   }
   return { tools, rights };

@@ -100,7 +100,8 @@ export function planCall(
   const isRepeat = verdict.kind === 'reuse' && verdict.reason === 'repeat';
   const terms = begun?.asks === undefined ? describeUse(call, input, requested, verdict.terms) : begun;
   // Only a call that stores its terms now gets these. The question of any other call may be open.
-  const question = requested?.hasBegun === false ? makeQuestionTerms(tools, requested, verdict, call) : {};
+  const question =
+    requested?.hasBegun === false ? makeQuestionTerms(tools, requested, verdict, admitted.rights) : {};
   const ordering = omitUndefined({
     decided: admitted.rights.decided,
     reuses: isRepeat || undefined,

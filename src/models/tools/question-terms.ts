@@ -7,31 +7,30 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { QuestionTerms } from '../../storage/transcript/entries';
 import type { Verdict } from '../gate/types';
 import type { RequestedCall } from '../loop/open-step';
-import { isGuardedWrite } from './call-rights';
+import { type CallRights, isGuardedWrite } from './call-rights';
 import type { ToolApprovalRequest } from './tool-approval';
 import type { ToolRun } from './tool-run';
-import type { ToolCall } from './tool-types';
 
 /** Half of the limit of a question's `about`. */
 const INPUTS_MAXIMUM_BYTES = 512 * 1024;
 
-/** Returns the terms of a new call's question. `tool`: absent for a delegate or a handoff. */
+/** Returns the terms of a new call's question. `rights`: absent for a delegate or a handoff. */
 export function makeQuestionTerms(
   tools: ToolRun,
   requested: RequestedCall,
   verdict: Verdict,
-  tool?: Pick<ToolCall, 'rights' | 'step'>,
+  rights?: CallRights,
 ): QuestionTerms {
   if (verdict.kind !== 'ask') return {};
   const later = tools.listCallsAfter(requested).flatMap(({ call }, index) => {
-    const rights = tools.rights?.resolveTool(call.toolName);
-    return rights !== undefined && isGuardedWrite(rights) && !call.providerExecuted ? [index] : [];
+    const ofLater = tools.rights?.resolveTool(call.toolName);
+    return ofLater !== undefined && isGuardedWrite(ofLater) && !call.providerExecuted ? [index] : [];
   });
   const hasAdvice = verdict.terms.cause !== undefined || verdict.terms.repeats === true;
   return omitUndefined({
     scope: verdict.scope,
     later: later.length > 0 ? later : undefined,
-    mayBeRead: (hasAdvice && tool !== undefined && mayBeRead(tool)) || undefined,
+    mayBeRead: hasAdvice ? rights?.mayBeRead : undefined,
   });
 }
 
@@ -52,9 +51,4 @@ export function addLaterWrites(
     return { tool, input };
   });
   return { ...request, laterWrites };
-}
-
-/** Returns true if neither the program nor an MCP server says that the tool writes. */
-function mayBeRead({ rights, step }: Pick<ToolCall, 'rights' | 'step'>): boolean {
-  return rights.effect === undefined && step === undefined && !rights.writeHint;
 }

@@ -7,6 +7,7 @@ import { withPurpose } from '../../core/task/question-purpose';
 import { type ScopeFields, type TaskScope, scopeFields } from '../../core/task/task-scope';
 import type { QuestionTerms } from '../../storage/transcript/entries';
 import type { Decision } from '../../core/event-log/decision';
+import { adviseRead } from '../../core/text/advise-read';
 import { parseOrigin } from './text-origin';
 import { wording } from '../../util/wording';
 
@@ -133,8 +134,8 @@ export function addAlwaysNote(ask: Ask, { scope }: QuestionTerms): Ask {
 }
 
 /** Returns the sentence that precedes all other advice, because its mark is the smallest. It may be empty. */
-export function adviseRead(tool: string, { mayBeRead }: QuestionTerms): string {
-  return mayBeRead ? `If ${tool} changes nothing, set \`effect: 'read'\` on it. ` : '';
+export function formatReadAdvice(tool: string, { mayBeRead }: QuestionTerms): string {
+  return mayBeRead ? `${adviseRead(tool)}. ` : '';
 }
 
 /** Tells the team's developer how to avoid the question. */

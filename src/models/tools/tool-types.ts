@@ -69,6 +69,8 @@ export interface ToolRights<Input = unknown> {
     scope: TaskScope,
     onError: (error: unknown) => void,
   ) => DecidedRights;
+  /** @internal The key of an MCP tool's server in the option `mcp`. */
+  readonly server?: string;
   /** @internal Present for an MCP tool, which gets no idempotency key. */
   readonly hasNoKey?: true;
   /**
