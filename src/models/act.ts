@@ -78,7 +78,10 @@ export async function openAgent<Input, Output>(
     const used = await listUsedTools(context.artifacts, attempt.restarted);
     tools.usedBeforeFork = used.filter((tool) => !tools.memoryTools.includes(tool));
   }
-  const delegation = new Delegation(agentTools.activeDelegates, tools, transcript);
+  const isLimitUnset = (prepared.maxSteps ?? definition.maxSteps) === undefined;
+  const followsStepCount = isLimitUnset && 'agent' in definition;
+  const hasDefaultSteps = isLimitUnset && !followsStepCount;
+  const delegation = new Delegation(agentTools.activeDelegates, tools, transcript, hasDefaultSteps);
   const instructions =
     typeof definition.instructions === 'function'
       ? await new PromptFunctions(name, input, context).instructions(definition.instructions)
@@ -100,7 +103,8 @@ export async function openAgent<Input, Output>(
     system: parts.paragraphs,
     hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
     maxSteps: prepared.maxSteps ?? maxSteps,
-    followsStepCount: 'agent' in definition && (prepared.maxSteps ?? definition.maxSteps) === undefined,
+    followsStepCount,
+    hasDefaultSteps,
     activeTools: prepared.activeTools,
     callOptions: prepared.options,
     breakerKeys: definition.prepare && {

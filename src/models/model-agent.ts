@@ -31,7 +31,7 @@ import {
 import { classifyWrites } from './tools/classify-writes';
 import { checkNumber, makeModelLoop } from './loop/loop-factory';
 import { makeAgentLoop } from './sdk-agent/agent-factory';
-import { DEFAULT_STEPS, STEPS_RANGE } from './loop/step-count';
+import { DEFAULT_STEPS, SDK_AGENT_STEPS, STEPS_RANGE } from './loop/step-count';
 import type { Model } from './loop/conversation-options';
 import type { ModelAgentDefinition, WorkspaceField, WrappedAgentDefinition } from './model-definition';
 import type { WithWorkspace } from '../core/values/stored-folder';
@@ -176,7 +176,8 @@ export function modelAgent<Input, Output>(
 ): AnyAgent {
   // `makeModelLoop` and `runPrepare` refuse the models that only the wider type has.
   const definition = accepted as AnyDefinition<Input, Output, Model>;
-  const { input, output, maxSteps = DEFAULT_STEPS, stream, policy, workspace: option, ...rest } = definition;
+  const defaultSteps = 'agent' in definition ? SDK_AGENT_STEPS : DEFAULT_STEPS;
+  const { input, output, maxSteps = defaultSteps, stream, policy, workspace: option, ...rest } = definition;
   checkNumber(definition.name, 'maxSteps', maxSteps, STEPS_RANGE);
   if (stream !== undefined && typeof stream !== 'boolean')
     throw invalid(definition.name, 'stream', 'true or false', stream);

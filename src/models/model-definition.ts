@@ -94,8 +94,8 @@ interface Common<Input, Output, Handoff, Prompted, Chosen, Added>
   readonly parallelWrites?: boolean;
   /**
    * Maximum number of model calls per step, including repairs. The last of several calls has no tools, so that the model
-   * answers. Default 20; 1 to 10,000. A higher step count in the `stopWhen` of a `ToolLoopAgent` replaces the default.
-   * `stopWhen` always applies, so it can end the loop earlier. A value above 25 also raises the limit of handoffs, up to 100.
+   * answers. Default 100; 1 to 10,000. For a `ToolLoopAgent`, the default is 20, or a higher step count in its `stopWhen`.
+   * `stopWhen` always applies, so it can end the loop earlier. Setting a value above 25 also raises the limit of handoffs, up to 100.
    * Each continuation of a turn that Anthropic has paused counts as a call.
    */
   readonly maxSteps?: number;

@@ -1,7 +1,7 @@
 /**
  * Limits of handoffs. Each handoff is a call of the agent before it, but they count as a sequence, and not as levels.
  *
- * 1. An agent fails if it asks for more handoffs than its `maxSteps`. That limit is at least 25, and at most 100.
+ * 1. An agent fails if it asks for more handoffs than 25. A `maxSteps` that the program has set raises that, up to 100.
  * 2. Agents that only pass a conversation around are refused much earlier, and must answer.
  * 3. Releases up to 0.5.0 counted each handoff as a level. So these rules apply only in and below a step whose attempt
  *    had `flattensHandoffs`. Only steps near the earlier limit get it.
@@ -52,24 +52,24 @@ function findCircle(step: Step, path: readonly Step[]): string[] | undefined {
   return own.flatMap(({ agent }) => agent ?? []);
 }
 
-/** Returns the failure of the agent `from` if its `maxSteps` allows no further handoff. */
+/** Returns the failure of the agent `from` if its `maxSteps` allows no further handoff. `maxSteps`: undefined if not set. */
 export function findTooManyHandoffs(
   limit: HandoffLimit,
-  maxSteps: number,
+  maxSteps: number | undefined,
   from: string,
   to: string,
 ): CadreError | undefined {
   if (limit.kind !== 'exhausted') return undefined;
   // Without a count, nothing would end the handoffs.
   if (limit.count === undefined) return tooManyHandoffs(LOWEST_HANDOFF_LIMIT, from, to);
-  if (limit.count < Math.min(maxSteps, HIGHEST_HANDOFF_LIMIT)) return undefined;
+  if (limit.count < Math.min(maxSteps ?? LOWEST_HANDOFF_LIMIT, HIGHEST_HANDOFF_LIMIT)) return undefined;
   return tooManyHandoffs(limit.count, from, to);
 }
 
 function tooManyHandoffs(count: number, from: string, to: string): CadreError {
   const remedy =
     count < HIGHEST_HANDOFF_LIMIT
-      ? `. For up to ${HIGHEST_HANDOFF_LIMIT} handoffs, raise \`maxSteps\` of each agent above ${count}`
+      ? `. For up to ${HIGHEST_HANDOFF_LIMIT} handoffs, set \`maxSteps\` of each agent above ${count}`
       : '';
   return new CadreError(
     'WorkIncomplete',

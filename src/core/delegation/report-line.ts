@@ -13,6 +13,7 @@ import { ACCOUNT_START, type Account, formatAccount } from './account';
 export const CUT_OFFS: Readonly<Record<CutOff, string>> = {
   maxSteps: 'stopped at its step limit',
   sameCalls: 'stopped because it repeated the same calls',
+  refusedCalls: 'stopped because its calls were refused or repeated',
   repairs: 'stopped after unusable answers',
   taskFull: 'stopped because the task had no room for more steps',
 };

@@ -6,7 +6,7 @@ import { omitUndefined } from '../values/omit-undefined';
 import { jsonBytes } from '../values/json';
 
 /** The reason why a model had to answer without tools. */
-export type CutOff = 'maxSteps' | 'sameCalls' | 'repairs' | 'taskFull';
+export type CutOff = 'maxSteps' | 'sameCalls' | 'refusedCalls' | 'repairs' | 'taskFull';
 
 /** The reason why a model began no write: it had nothing that writes, or it used none of that. Its steps are judged separately. */
 export type NoWrites = 'readOnly' | 'idle';

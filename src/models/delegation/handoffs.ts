@@ -35,6 +35,7 @@ export class Handoffs {
     private readonly delegates: Delegates,
     private readonly run: ToolRun,
     private readonly transcript: { readonly state: LoopState },
+    private readonly hasDefaultSteps: boolean,
   ) {}
 
   get isChosen(): boolean {
@@ -78,9 +79,8 @@ export class Handoffs {
     const { delegation } = run.attempt.step ?? {};
     const hasBegun = place !== undefined && delegation?.agentAt(place) !== undefined;
     const handoffLimit = place === undefined || hasBegun ? undefined : run.attempt.handoffLimit;
-    const error =
-      handoffLimit &&
-      findTooManyHandoffs(handoffLimit, this.transcript.state.maxSteps, run.agent, agent.name);
+    const maxSteps = this.hasDefaultSteps ? undefined : this.transcript.state.maxSteps;
+    const error = handoffLimit && findTooManyHandoffs(handoffLimit, maxSteps, run.agent, agent.name);
     const verdict = passGate(run, {
       ...announceHandoff(call.name, agent),
       rights: call.rights.granted,

@@ -9,12 +9,12 @@ import type { JudgedResult } from './call-log';
 /** An MCP server chooses the names of its tools. A name with other characters could imitate a part of the report. */
 const PLAIN_NAME = /^[\w.-]{1,64}$/;
 
-/** Adds the results of a step to the counts. Must run before the transcript takes the step. */
+/** Adds the results of a step to the counts, and returns them. Must run before the transcript takes the step. */
 export function countCalls(
   conversation: WithParts<unknown>,
   messages: readonly ModelMessage[],
   declared: readonly string[],
-): void {
+): JudgedResult[] {
   const { tools, parts } = conversation;
   const { state } = conversation.transcript;
   const results = messages.flatMap(listResults).map((result, index, all): JudgedResult => {
@@ -28,6 +28,7 @@ export function countCalls(
   tools.log.add(messages, results);
   parts.afterTools(conversation, counts);
   if (counts.length > 0) state.calls = addCounts(state.calls ?? [], counts);
+  return results;
 }
 
 function listResults({ content }: ModelMessage): ToolResultPart[] {

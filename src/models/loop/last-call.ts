@@ -10,6 +10,8 @@ import type { CutOff } from '../../core/delegation/work-report';
  * Number of steps in a row with the same tool calls and the same results, after which the model must answer.
  */
 const SAME_CALLS_MAXIMUM = 5;
+/** Number of answers in a row without a call that ran, after which the model must answer. */
+const REFUSED_ANSWERS_MAXIMUM = 5;
 /** Number of model calls for one more round of tools and the answer. */
 export const CALLS_TO_FINISH = 2;
 
@@ -17,6 +19,7 @@ const REASONS: Readonly<Record<CutOff, string>> = {
   taskFull: LIMIT_REASONS.size,
   maxSteps: 'all calls but one are used up (`maxSteps`)',
   sameCalls: `the last ${SAME_CALLS_MAXIMUM} calls asked the same and got the same`,
+  refusedCalls: `every call of the last ${REFUSED_ANSWERS_MAXIMUM} answers was refused or repeated`,
   repairs: 'earlier answers could not be used',
 };
 
@@ -31,12 +34,13 @@ export function lastCallReason(state: LoopState, hasTools: boolean): string | un
  * undefined if the model may still call tools.
  */
 export function findCutOff(
-  { answers, left, same, repairs, brokenAnswers = 0, isTaskFull, sentBack }: LoopState,
+  { answers, left, same, refusedAnswers = 0, repairs, brokenAnswers = 0, isTaskFull, sentBack }: LoopState,
   hasTools: boolean,
 ): CutOff | undefined {
   if (isTaskFull) return 'taskFull';
   if (answers > 0 && left <= 1) return 'maxSteps';
   if ((same?.[1] ?? 0) >= SAME_CALLS_MAXIMUM) return 'sameCalls';
+  if (refusedAnswers >= REFUSED_ANSWERS_MAXIMUM) return 'refusedCalls';
   if (!hasTools) return undefined;
   if (Math.max(repairs, brokenAnswers) >= REPAIRS_MAXIMUM) return 'repairs';
   // A repair resets `answers`.

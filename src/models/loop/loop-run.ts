@@ -36,6 +36,7 @@ import type { HookEvents } from './hook-events';
 import { listParagraphs, withLastCallRule, withParagraphs } from './instructions';
 import { Interruption } from './interruption';
 import { countSame, lastCallReason, trackCutOff } from './last-call';
+import { isRefusedAnswer } from './refused-answer';
 import type { OpenStep } from './open-step';
 import { answerApprovals } from './provider-approvals';
 import { recordRepairs } from './repair-calls';
@@ -287,12 +288,17 @@ export class LoopRun implements AdaptedRun {
     taken.messages += messages.length;
     const declared = Object.keys({ ...this.call.offered, ...this.call.resumed?.tools });
     const missingBefore = this.missingCalls;
-    countCalls(this.conversation, messages, declared);
+    const { calls: logged } = this.conversation.tools.log;
+    const position = logged.length;
+    const results = countCalls(this.conversation, messages, declared);
     state.cutOff = trackCutOff(state, step);
     state.left -= 1;
     state.answers += 1;
     // Equal calls are no loop while they are required.
-    state.same = countSame(this.missingCalls < missingBefore ? undefined : state.same, step);
+    const hasProgressed = this.missingCalls < missingBefore;
+    state.same = countSame(hasProgressed ? undefined : state.same, step);
+    const isRefused = !hasProgressed && isRefusedAnswer(step, results, logged, position);
+    state.refusedAnswers = isRefused ? (state.refusedAnswers ?? 0) + 1 : undefined;
     state.unfinished = readUnfinished(step);
     state.toolsEnded = undefined;
     this.noteCutCalls(step);

@@ -1,7 +1,7 @@
 /** Finds the agent's own limit of steps among the conditions of `stopWhen`. */
 import type { StopCondition, ToolSet } from 'ai';
 import type { Answer, LoopSettings } from '../loop/conversation-options';
-import { DEFAULT_STEPS, STEPS_RANGE } from '../loop/step-count';
+import { SDK_AGENT_STEPS, STEPS_RANGE } from '../loop/step-count';
 
 export interface StopConditions {
   /** The lowest number of steps at which a condition stops. */
@@ -33,5 +33,5 @@ function readStepCount(condition: StopCondition<ToolSet>): number | undefined {
  * needs none, so it stops at its count before that call. A low count leaves calls for repairs.
  */
 export function limitByStepCount(count: number | undefined, isChat: boolean): number {
-  return Math.max(DEFAULT_STEPS, (count ?? 0) + (isChat ? 1 : 0));
+  return Math.max(SDK_AGENT_STEPS, (count ?? 0) + (isChat ? 1 : 0));
 }
