@@ -53,6 +53,7 @@ export { defineTeam } from './activities/team/define-team';
 export { modelAgent } from './models/model-agent';
 export type { ModelAgentDefinition, WrappedAgentDefinition } from './models/model-definition';
 export type { Delegate } from './models/delegation/delegates';
+export { type WaitTaskOptions, waitTask } from './models/delegation/wait-task';
 export type { ReasoningEffort } from './models/providers/reasoning-effort';
 export type { Prompt, PromptContext } from './models/prompts/prompt-functions';
 export type { ToolApprovalRequest } from './models/tools/tool-approval';

@@ -44,7 +44,7 @@ export interface OpenCall {
   readonly settle: (result: Settled) => void;
 }
 
-const WAIT_MAXIMUM = 10 * 365 * 24 * 60 * 60 * 1000;
+export const WAIT_MAXIMUM = 10 * 365 * 24 * 60 * 60 * 1000;
 
 export class TaskFunction {
   readonly matcher: CallMatcher;

@@ -33,11 +33,16 @@ export function wasIdle(state: TaskState, step: Step): boolean {
   return couldWrite && !tree.some((one) => mayHaveWritten(state, one));
 }
 
-/** Returns true if the step has completed, and neither its model nor one below it had anything that writes. */
+/** Returns true if the step has completed, and neither its model nor one below it had anything that writes. Waits write nothing. */
 function hasOnlyRead(state: TaskState, step: Step): boolean {
-  return [step, ...subtreeOf(state, step.id)].every(({ id }) => {
+  const tree = [step, ...subtreeOf(state, step.id)];
+  const hasWaited = tree.some(({ wait }) => wait !== undefined);
+  return tree.every(({ id, run, wait }) => {
     const now = stepState(state, id);
-    return now.kind === 'completed' && now.noWrites === 'readOnly' && assignmentOf(state, id) === undefined;
+    if (now.kind !== 'completed') return false;
+    // The second call of a task that only waits must wait again.
+    if (run !== undefined || wait !== undefined) return hasWaited;
+    return now.noWrites === 'readOnly' && assignmentOf(state, id) === undefined;
   });
 }
 

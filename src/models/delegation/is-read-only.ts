@@ -2,14 +2,15 @@ import type { ToolSet } from 'ai';
 import { valueAt } from '../../core/values/json';
 import { readChecked } from '../checked-agent';
 import { isReadingTool, providerToolNames } from '../tools/provider-tools';
+import { isWaitTask } from './wait-task';
 
 /**
- * Returns true for an agent in code with `effect: 'read'`, and a model agent whose tools and delegates only read.
+ * Returns true for an agent in code with `effect: 'read'`, a `waitTask`, and a model agent whose tools and delegates only read.
  * `ignoresOwnData`: changes of a memory or a workspace do not count as writes.
  */
 export function isReadOnly(agent: object, { ignoresOwnData = false } = {}): boolean {
   const checked = readChecked(agent);
-  if (checked === undefined) return Reflect.get(agent, 'effect') === 'read';
+  if (checked === undefined) return Reflect.get(agent, 'effect') === 'read' || isWaitTask(agent);
   const { definition, delegates, per, space } = checked;
   if (!ignoresOwnData && (per !== undefined || space !== undefined)) return false;
   if (Reflect.get(definition, 'mcp') !== undefined) return false;

@@ -3,6 +3,7 @@ import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import { canonicalJson } from '../../core/values/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
+import type { JudgedResult } from './call-log';
 import { REPAIRS_MAXIMUM } from './read-answer';
 import type { CutOff } from '../../core/delegation/work-report';
 
@@ -68,4 +69,10 @@ export function countSame(
   ];
   const hash = digest(canonicalJson(work), 12);
   return [hash, before?.[0] === hash ? before[1] + 1 : 1];
+}
+
+/** Returns true if an answer has only read, and has called a `repeatable` tool. Such an answer waits for a change. */
+export function isPolling(results: readonly JudgedResult[]): boolean {
+  const rights = results.map(({ started }) => started?.rights);
+  return rights.every((one) => one?.writes === 'nothing') && rights.some((one) => one?.granted.repeatable);
 }

@@ -1,11 +1,11 @@
 // The limits that end a model's loop, with the default `maxSteps`.
 import { z } from 'zod';
-import { type AnyAgent, defineTask, defineTeam, modelAgent } from '../../../src';
+import { type AnyAgent, defineTask, defineTeam, modelAgent, waitTask } from '../../../src';
 import { callTask } from '../../../src/testing/call-task';
 import type { ScriptedReply } from '../../../src/testing/scripted-model';
 import { acceptCutOff } from '../../support/accept-cut-off';
 import { modelOfFile } from '../scripted';
-import { calling } from './attempts';
+import { calling, inOrder, resultsIn } from './attempts';
 
 const model = modelOfFile();
 const input = z.object({ order: z.number() });
@@ -14,6 +14,14 @@ const tools = {
   look: { ...tool, effect: 'read' },
   pay: tool,
 } as const;
+
+const wait = waitTask({ max: '1 hour' });
+const nap = defineTask({
+  name: 'nap',
+  description: 'Sleeps',
+  input: z.object({}),
+  run: (_input, { sleep }) => sleep('1 minute').then(() => 'Awake'),
+});
 
 function makeClerk(options: object = {}): AnyAgent {
   const common = { name: 'clerk', description: 'Works', model: 'openai/gpt-6-luna', instructions: 'Work.' };
@@ -27,14 +35,18 @@ async function runLoop(
 ): Promise<{ readonly calls: number; readonly system: string | undefined }> {
   model.calls.length = 0;
   model.becomes((request) => (request.tools.length === 0 ? 'I had to stop.' : reply(request.turn)));
+  await runClerk(clerk);
+  return { calls: model.calls.length, system: model.calls.at(-1)?.request.system };
+}
+
+async function runClerk(clerk: AnyAgent): Promise<void> {
   const work = defineTask({
     name: 'work',
     description: 'Works',
     input: z.null(),
     run: (_input, { call }) => call(clerk, 'Go.'),
   });
-  await callTask('work', null, { config: defineTeam({ agents: [clerk], tasks: [work] }) });
-  return { calls: model.calls.length, system: model.calls.at(-1)?.request.system };
+  await callTask('work', null, { config: defineTeam({ agents: [clerk], tasks: [work, wait, nap] }) });
 }
 
 test('a step makes 100 model calls by default', async () => {
@@ -78,5 +90,54 @@ describe('the loop ends after five answers without a call that ran', () => {
     const look = { ...tools.look, run: () => Promise.reject(new Error('Not found')) };
     const clerk = makeClerk({ maxSteps: 8, tools: { look } });
     expect(await runLoop(clerk, (order) => calling('look', { order }))).toMatchObject({ calls: 8 });
+  });
+});
+
+describe('equal answers', () => {
+  const poll = { ...tools.look, repeatable: true };
+  const options = {
+    maxSteps: 8,
+    agents: [wait],
+    tools: { ...tools, poll, ping: { ...tool, repeatable: true } },
+  };
+  const inputs = { order: 1, seconds: 60 };
+
+  test.each([
+    [['poll'], 8],
+    [['wait'], 8],
+    [['wait', 'look'], 8],
+    [['look'], 6],
+    [['ping'], 6],
+    [['ping', 'wait'], 6],
+  ])('with the calls %j end after %d model calls', async (names, calls) => {
+    const toolCalls = names.map((name) => ({ name, input: inputs }));
+    expect(await runLoop(makeClerk(options), () => ({ kind: 'answer', toolCalls }))).toMatchObject({ calls });
+  });
+});
+
+// A question would fail these tests, because they give no answers.
+describe('a task that sleeps', () => {
+  const readResults = (): string[] => resultsIn(model.calls.at(-1)?.request);
+
+  test('runs at each call, and a later write asks no person', async () => {
+    const call = calling('nap', {});
+    model.becomes(inOrder(call, call, call, calling('pay', { order: 1 }), 'Done.'));
+    await runClerk(makeClerk({ agents: [nap] }));
+    expect(readResults()).toEqual(['Awake', 'Awake', 'Awake', 'running']);
+  });
+
+  test('from `waitTask` runs after untrusted text, up to its `max`', async () => {
+    const waits = [3600, 3600, 3601].map((seconds) => calling('wait', { seconds }));
+    model.becomes(inOrder(calling('look', { order: 1 }), ...waits, 'Done.'));
+    await runClerk(makeClerk({ agents: [wait], tools: { look: { ...tools.look, trusted: false } } }));
+    expect(readResults().slice(1)).toEqual([
+      'Waited 3600 s.',
+      'Waited 3600 s.',
+      expect.stringMatching(/invalid/i),
+    ]);
+  });
+
+  test.each([0, '11 years', 'soon', undefined])('`waitTask` refuses the `max` %s', (max) => {
+    expect(() => waitTask({ max } as never)).toThrow('Expected `max` of waitTask to be 1 second to 10 years');
   });
 });
