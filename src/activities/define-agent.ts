@@ -47,7 +47,8 @@ export interface AgentDefinition<Input, Output, Added = unknown> {
   agents?: readonly AnyAgent[];
   /**
    * True if the output never contains untrusted text, such as a receipt or a choice from a list. Write tools in
-   * later calls of the same caller then need no approval. Default false.
+   * later calls of the same caller then need no approval. Default: false for an agent in code. The output of a model
+   * agent is trusted if its step has read no untrusted text, unless you set false.
    */
   trusted?: boolean;
   /**

@@ -26,6 +26,7 @@ import { buildMessage, buildPrompt, toMessages } from './prompts/prompt';
 import { PromptFunctions } from './prompts/prompt-functions';
 import { Turn } from './thread/turn';
 import { listUsedTools } from './tools/forked-writes';
+import { isOutputTrusted } from './tools/output-trust';
 import { ToolRun } from './tools/tool-run';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
 import { openEarlierCalls } from './delegation/earlier-calls';
@@ -182,6 +183,7 @@ export async function act<Input, Output>(
   attempt.doubts = [...(attempt.doubts ?? []), ...findWarnings(warningSource)];
   if (isOwnStep && attempt.isReadByModel && !isWrapped)
     attempt.noWrites = findNoWrites(conversation, mayWrite);
+  if (isOutputTrusted(agent, context, conversation.tools.trust)) attempt.isOutputTrusted = true;
 
   const { handsOver } = delegation;
   const whole = workspace?.addTo(answer, handsOver) ?? answer;

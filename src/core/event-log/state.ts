@@ -107,6 +107,8 @@ export type StepState =
       readonly report?: WorkReport;
       /** @internal Present if a model reads the step's output, and the step's own model began no write. */
       readonly noWrites?: NoWrites;
+      /** @internal Present if the step's model has read no untrusted text. */
+      readonly isOutputTrusted?: true;
       /** @internal Present for a vote that the leader has decided by its ballots, or with a trusted arbiter. */
       readonly isDecisionTrusted?: true;
       /** @internal See `ActOutcome.doubts`. */

@@ -56,12 +56,12 @@ export function suspensionEvent(
 
 /** Returns the events of a successful step, in order. */
 export function actEvents(step: string, outcome: ActOutcome): TaskEvent[] {
-  const { output, decisions, knowledge, report, noWrites, doubts, history } = outcome;
+  const { output, decisions, knowledge, report, noWrites, doubts, history, isOutputTrusted } = outcome;
   const completed: TaskEvent = {
     type: 'stepCompleted',
     step,
     output,
-    ...omitUndefined({ knowledge, report, noWrites, doubts, history }),
+    ...omitUndefined({ knowledge, report, noWrites, doubts, history, isOutputTrusted }),
     ...usageField(outcome),
   };
   return decisions === undefined ? [completed] : [{ type: 'decisionsRecorded', step, decisions }, completed];

@@ -1,7 +1,8 @@
 /**
  * Decides the trust of every input and result of a step. The author of a text decides it, whatever path the text took.
  *
- * 1. A person is trusted, and so is an agent with `trusted: true`.
+ * 1. A person is trusted, and so is an agent with `trusted: true`. So is the output of a model agent whose step has
+ *    read no untrusted text, which `models/tools/output-trust.ts` decides.
  * 2. A handoff, a vote, a plan and a called task write nothing themselves, so they add no distrust.
  * 3. A model's request to a delegate gets no marks. If the model has read untrusted text, the delegate's writes are
  *    restricted too.
@@ -38,7 +39,9 @@ export function findUntrustedAuthor(
   if (step.run) return findAmongCalls(state, step);
   if (hasFailed && isOnlyRefusal(state, step)) return undefined;
   if (step.vote) return hasFailed ? (findAmongVoters(state, step.vote) ?? UNNAMED) : findInVote(state, step);
-  const own = findAmongAgents(state, [actorOf(state, step)]);
+  const now = stepState(state, step.id);
+  const isClean = !hasFailed && now.kind === 'completed' && now.isOutputTrusted === true;
+  const own = isClean ? undefined : findAmongAgents(state, [actorOf(state, step)]);
   // The failure of a caller may quote any of its delegates.
   if (hasFailed) return own ?? findAmongCalls(state, step);
   const handoff = findAnsweringHandoff(state, step);

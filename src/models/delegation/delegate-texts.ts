@@ -61,7 +61,10 @@ export function showReused(
 ): string {
   if (first === undefined) return wording(note);
   const text = typeof first.output === 'string' ? first.output : JSON.stringify(first.output ?? null);
-  const isTrusted = isAgent(agent) && agent.resolvedPolicy.trusted === true;
+  const shown = valueAt(first.modelOutput, ['value']);
+  const isTrusted =
+    run.trust.wasTrustedResult(typeof shown === 'string' ? shown : text) ||
+    (isAgent(agent) && agent.resolvedPolicy.trusted === true);
   const author = isTrusted ? undefined : { agent: agent.name };
   return `${markText(run, { agent, author }, text)}\n${wording(note)}`;
 }
@@ -69,7 +72,10 @@ export function showReused(
 /** Returns a delegate's text with its marks. An untrusted text also restricts the model's writes. */
 function markText(run: ToolRun, { agent: { name }, author }: TextSource, text: string): string {
   const short = truncateBytes(text, RESULT_BYTES);
-  if (author === undefined) return markImitation(`agent ${name}`, short);
+  if (author === undefined) {
+    run.trust.noteTrustedResult(short);
+    return markImitation(`agent ${name}`, short);
+  }
   const isReceipt = author.agent === name && returnsReceipt(run.attempt.team?.get(name));
   run.trust.noteAgentText(describeAuthor(author), isReceipt);
   return untrusted(`agent ${name}`, short);

@@ -8,6 +8,7 @@
 import { isArrayBuffer, isUint8Array } from 'node:util/types';
 import type { FilePart, ImagePart, ModelMessage, TextPart } from 'ai';
 import type { AgentContext } from '../../activities/agent-context';
+import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { CadreError } from '../../core/errors/failures';
 import type { StoredFile } from '../../core/values/stored-file';
 import { isRecord, shownJson } from '../../core/values/json';
@@ -132,6 +133,17 @@ export class PromptFunctions<Input> {
     ) as ModelMessage[];
   }
 
+  /** Notes if a function uses knowledge or the board. The function runs in every attempt, so each one knows that. */
+  private watchSharedData<Context extends object>(context: Context): Context {
+    const attempt = readAttemptState(this.context);
+    return new Proxy(context, {
+      get(target, field): unknown {
+        if (field === 'knowledge' || field === 'board') attempt.hasPromptedSharedData = true;
+        return Reflect.get(target, field);
+      },
+    });
+  }
+
   private async firstResult<Result, Added extends object>(
     field: string,
     make: (input: Input, context: PromptContext & NoInfer<Added>) => unknown,
@@ -139,7 +151,7 @@ export class PromptFunctions<Input> {
     read: (result: unknown) => Result,
   ): Promise<Result> {
     const { call: _call, ...context } = this.context;
-    const result = read(await make(this.input, { ...context, ...added }));
+    const result = read(await make(this.input, this.watchSharedData({ ...context, ...added })));
     return context.calls.run({
       ...identifyResult(this.agent, field, make, this.input),
       run: async () => JSON.parse(JSON.stringify(result, asJson)) as Result,

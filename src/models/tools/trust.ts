@@ -13,7 +13,7 @@ import { type AttemptState, readAttemptState } from '../../activities/attempt/at
 import { type InputAuthors, listUntrustedSteps } from '../../core/task/author';
 import { WORKFLOW_CODE } from '../../core/task/step-inputs';
 import type { Trust } from '../../storage/transcript/entries';
-import { holdsUntrusted, listOrigins } from '../../util/untrusted';
+import { holdsUntrusted, listOrigins, withoutMarks } from '../../util/untrusted';
 import { returnsReceipt } from '../delegation/code-delegates';
 import { describeAuthor } from './text-origin';
 import type { ToolRights } from './tool-types';
@@ -33,6 +33,8 @@ export class ConversationTrust {
   /** The prompt of the latest answer. */
   prompt: LanguageModelV3Prompt = [];
   private readonly attempt: AttemptState;
+  /** The trusted results of delegates that this attempt has delivered. */
+  private readonly trustedResults = new Set<string>();
 
   constructor(
     context: AgentContext,
@@ -95,6 +97,20 @@ export class ConversationTrust {
   private isHarmless(origin: string): boolean {
     const agent = /^agent (.+)/.exec(origin)?.[1];
     return agent === undefined ? origin === EARLIER_CALLS : returnsReceipt(this.attempt.team?.get(agent));
+  }
+
+  noteTrustedResult(text: string): void {
+    this.trustedResults.add(text);
+  }
+
+  /** Returns true if the model has already got `text` as a trusted result. A later attempt finds it in the prompt. */
+  wasTrustedResult(text: string): boolean {
+    if (this.trustedResults.has(text)) return true;
+    const parts = this.prompt.flatMap((message) => (message.role === 'tool' ? message.content : []));
+    return parts.some((part) => {
+      if (part.type !== 'tool-result' || part.output.type !== 'text') return false;
+      return !holdsUntrusted(part.output.value) && withoutMarks(part.output.value) === text;
+    });
   }
 
   /** Notes that the model gets the next prompt. */

@@ -12,6 +12,17 @@ const REASONING = ['messages.reasoning_content', 'messages.reasoning_details'] a
 const MESSAGE_FIELDS = ['messages', 'input'] as const;
 /** Length from which a string without spaces, such as a file, is stored as a hash. */
 const HASHED_LENGTH = 1024;
+/** The marks of untrusted text with their line breaks: as they are, in JSON, and in JSON within JSON. */
+const MARKS = new RegExp(
+  [String.raw`\n`, String.raw`\\n`, String.raw`\\\\n`]
+    .flatMap((lineBreak, depth) => {
+      const quote = String.raw`\\{${2 ** depth - 1}}"`;
+      const id = String.raw`untrusted id=${quote}\w*${quote}`;
+      return [String.raw`<${id} from=${quote}[^"]*">${lineBreak}`, `${lineBreak}</${id}>`];
+    })
+    .join('|'),
+  'g',
+);
 
 export function toSupplied(body: unknown, wordings: Wordings): unknown {
   const reduced: unknown = JSON.parse(JSON.stringify(withoutVariableFields(body)), (_key, value: unknown) =>
@@ -24,6 +35,13 @@ export function toSupplied(body: unknown, wordings: Wordings): unknown {
   const { field, messages } = readMessages(supplied);
   if (field !== undefined) supplied[field] = messages.flatMap(simplifyMessage);
   return supplied;
+}
+
+/** Removes the marks from a result of {@link toSupplied}. Cadre decides which texts get them, so they do not count. */
+export function withoutTrustMarks(supplied: unknown): unknown {
+  return JSON.parse(JSON.stringify(supplied), (_key, value: unknown) =>
+    typeof value === 'string' ? hashIfData(value.replace(MARKS, '')) : value,
+  );
 }
 
 /** Removes the fields that depend on budgets, on timing and on the provider's cache. */

@@ -230,6 +230,22 @@ const imported =
 const prompted = (fields: Parameters<typeof given>[0]) =>
   given(fields, calling(team.custom, { custom: [PROBE] }));
 
+/** In the second turn of a chat, code passes the answer of `clerk` to the probe. `first`: its call in the first turn. */
+const pipedInLaterTurn = (first: Answer) =>
+  given(
+    { act: async ({ call }, text) => call(payer, await call(team.clerk, text, { conversation: true })) },
+    inChat('router', [GO, 'Again.'], { clerk: [first, 'Done.', TEXT], payer: ['Done.', PROBE] }),
+  );
+
+const replacedBy = (...spare: readonly Answer[]) =>
+  piped(team.ownFirst, { 'own-first': [REFUSAL], 'own-spare': spare });
+
+const noticedAfter = (first: Answer) =>
+  inChat('lead', [GO], {
+    lead: [delegate('plain-job'), 'It has started.', PROBE],
+    'plain-job': [first, TEXT],
+  });
+
 const CODE_IS_OPAQUE = 'Cadre cannot know which text code passes on';
 const AS_FOR_CALL = none('code passes the input, as for `call`');
 
@@ -247,6 +263,26 @@ export const PATHS = {
   "a delegate's result": {
     guard: asks(leading({ lead: [delegate('reader'), PROBE], reader: [TEXT] })),
     trusted: runs(leading({ lead: [delegate('desk'), PROBE], desk: [TEXT] })),
+    speaker: NO_WORDS,
+  },
+  "a model's output after an earlier turn": {
+    guard: asks(pipedInLaterTurn(MAIL)),
+    trusted: runs(pipedInLaterTurn(RECORDS)),
+    speaker: NO_WORDS,
+  },
+  "a model's output after a summary": {
+    guard: asks(piped(team.clerk, { clerk: overflowing(MAIL, TEXT) })),
+    trusted: runs(piped(team.clerk, { clerk: overflowing(RECORDS, TEXT) })),
+    speaker: NO_WORDS,
+  },
+  "a model's output as a replacement": {
+    guard: asks(replacedBy(MAIL, TEXT)),
+    trusted: runs(replacedBy(RECORDS, TEXT)),
+    speaker: NO_WORDS,
+  },
+  "a model's output as a job": {
+    guard: asks(noticedAfter(MAIL)),
+    trusted: runs(noticedAfter(RECORDS)),
     speaker: NO_WORDS,
   },
   'a result that imitates a report': {

@@ -61,6 +61,7 @@ function coder(...[name, act, options]: Parameters<typeof agent>): AnyAgent {
 }
 
 const trusted = { trusted: true };
+const hired = { trusted: false };
 const swarm = (name: string, options = {}) =>
   speaker(name, {
     ...options,
@@ -70,8 +71,11 @@ const swarm = (name: string, options = {}) =>
 // Models that can hand off to each other. Only `reader` is not trusted.
 export const desk = swarm('desk', trusted);
 export const office = swarm('office', trusted);
-export const reader = swarm('reader');
+export const reader = swarm('reader', hired);
 export const payer = swarm('payer', trusted);
+
+// This model has no option `trusted`, so the text that its step has read decides.
+export const clerk = speaker('clerk');
 
 // Agents in code. Only `router` is trusted.
 export const router = coder('router', (given, context) => findTrial(context).act(context, given), trusted);
@@ -81,8 +85,8 @@ export const scraper = coder('scraper', (given, context) => findTrial(context).a
 export const ownFirst = speaker('own-first', { ...trusted, skills: ['own'] });
 export const hiredFirst = speaker('hired-first', { ...trusted, skills: ['hired'] });
 const spares = [
-  speaker('own-spare', { ...trusted, skills: ['own'] }),
-  speaker('hired-spare', { skills: ['hired'] }),
+  speaker('own-spare', { skills: ['own'] }),
+  speaker('hired-spare', { ...hired, skills: ['hired'] }),
 ];
 
 const returns = { onFailure: 'return' };
@@ -92,9 +96,10 @@ export const lead = swarm('lead', {
   agents: [
     ...[desk, reader, payer, router, scraper].map((one) => ({ agent: one, ...returns })),
     { agent: swarm('keeper', trusted), remembers: true },
-    { agent: speaker('senior'), approval: true, ...returns },
+    { agent: speaker('senior', hired), approval: true, ...returns },
     { agent: swarm('own-job', trusted), ...job },
-    { agent: swarm('hired-job'), ...job },
+    { agent: speaker('plain-job'), ...job },
+    { agent: swarm('hired-job', hired), ...job },
   ],
 });
 
@@ -146,6 +151,7 @@ const COMMON = [
     office,
     reader,
     payer,
+    clerk,
     lead,
     router,
     scraper,
