@@ -192,7 +192,7 @@ export function followsNote({ prompts }: Ledger, receipt: string, move: string):
   return prompt !== undefined && listDeliveries(prompt).length > 0;
 }
 
-/** Returns true if only a note can make the actor's writes ask. After its first round, `run` has read untrusted text. */
+/** Returns true if only a note can make the actor's writes ask. After its first round, `run` may have read untrusted text. */
 export function hasTrustedInput({ actors }: Ledger, receipt: string): boolean {
   return actors.get(receipt)?.round === 1;
 }

@@ -247,6 +247,31 @@ test.each(CASES)('a changed $title is a miss ($name)', async ({ row: [part, run,
     expect((await play(mode, () => run('second', true)))[0]).toContain(` in ${part}. First difference`);
 });
 
+test.each([true, false])(
+  'a recording with `trusted: %s` on a delegate replays with the opposite',
+  async (trusted) => {
+    model = GPT;
+    const run = (isTrusted: boolean) => (): Promise<unknown> => {
+      const writer = define({ name: 'writer', trusted: isTrusted });
+      const desk = define({ agents: [writer] });
+      const task = defineTask({
+        name: 'help',
+        description: 'Helps',
+        input: z.string(),
+        run: async (text, context) => context.call(writer, await context.call(desk, text)),
+      });
+      return callTask('help', 'Hello.', { config: defineTeam({ agents: [desk], tasks: [task] }) });
+    };
+    const provider = await startModel();
+    provider.becomes((request) =>
+      request.call === 1 ? use('writer', { input: 'Write.' }) : 'A "draft".\nDone.',
+    );
+    expect(await play('record', run(trusted))).toEqual([]);
+    await provider.close();
+    expect(await play('replay', run(!trusted))).toEqual([]);
+  },
+);
+
 test('the provider gets the same requests with and without a cassette, and no others', async () => {
   model = LOCAL;
   const seen: unknown[] = [];

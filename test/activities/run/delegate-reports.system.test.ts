@@ -35,7 +35,15 @@ const tools = {
   room: { ...tool, run: fail, compensate: () => undefined },
 };
 const agent = (name: string, more: object = {}) =>
-  modelAgent({ name, description: name, instructions: name, model: 'openai/gpt-6-luna', tools, ...more });
+  modelAgent({
+    name,
+    description: name,
+    instructions: name,
+    model: 'openai/gpt-6-luna',
+    tools,
+    trusted: false,
+    ...more,
+  });
 const code = { description: 'Code', input: z.object({}), output: z.string(), trusted: true };
 
 const booker = agent('booker');

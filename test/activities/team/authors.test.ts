@@ -25,7 +25,7 @@ function run(agents: AnyAgent[], body: Parameters<typeof defineTask>[0]['run'], 
 }
 
 const payer = makeAgent('payer', ['pay'], { tools: { pay } });
-const reader = makeAgent('reader', []);
+const reader = makeAgent('reader', [], { trusted: false });
 const receipt = makeAgent('receipt', [], { trusted: true });
 
 describe('the advice of a question', () => {
