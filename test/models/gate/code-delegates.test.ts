@@ -47,7 +47,7 @@ const speaker = (name: string, options: object = {}) =>
     ...options,
   });
 const clerk = speaker('clerk', { agents: [refund] });
-const reader = speaker('reader');
+const reader = speaker('reader', { trusted: false });
 
 /** Runs the agent `desk`. Resolves to `asks` if the task stops at a question. */
 async function play(options: object, script: Record<string, Answers>, answers = {}): Promise<unknown> {
