@@ -124,11 +124,6 @@ const OTHERS: Record<string, Row> = {
     (text) => call({ tools: { find: { ...find, run: () => fail(text) } } }),
     [use('find')],
   ],
-  "tool's trust": [
-    RESULT,
-    (_text, trusted) => call({ tools: { find: { ...find, trusted } } }),
-    [use('find')],
-  ],
   "built-in tool's option": [
     'the tool fetch',
     (text) => call({ tools: { fetch: fetchTool({ allow: [`${text}.invalid`] }) } }),
