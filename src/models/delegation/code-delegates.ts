@@ -4,12 +4,16 @@ import { isModelAgent } from '../../activities/definition/model-agent-mark';
 import { PERSON } from '../../core/naming/names';
 import type { ToolRights } from '../tools/tool-types';
 import type { Delegate } from './delegates';
-import { isReadOnly } from './is-read-only';
+import { isWaitTask } from './wait-task';
 
 /** Returns the rights of a call under the trust rule. A task, and an agent in code without `effect: 'read'`, may write. */
 export function describeTrustRights({ agent, allowWritesAfterUntrusted = false }: Delegate): ToolRights {
   // A model agent's own writes ask, and a call of a person is already a question.
-  const isRead = isModelAgent(agent) || agent.name === PERSON || isReadOnly(agent);
+  const isRead =
+    isModelAgent(agent) ||
+    agent.name === PERSON ||
+    Reflect.get(agent, 'effect') === 'read' ||
+    isWaitTask(agent);
   return { effect: isRead ? 'read' : 'write', allowWritesAfterUntrusted };
 }
 
