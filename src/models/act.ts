@@ -26,6 +26,7 @@ import { buildMessage, buildPrompt, toMessages } from './prompts/prompt';
 import { PromptFunctions } from './prompts/prompt-functions';
 import { Turn } from './thread/turn';
 import { listUsedTools } from './tools/forked-writes';
+import { isOutputTrusted } from './tools/output-trust';
 import { ToolRun } from './tools/tool-run';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
 import { openEarlierCalls } from './delegation/earlier-calls';
@@ -78,7 +79,10 @@ export async function openAgent<Input, Output>(
     const used = await listUsedTools(context.artifacts, attempt.restarted);
     tools.usedBeforeFork = used.filter((tool) => !tools.memoryTools.includes(tool));
   }
-  const delegation = new Delegation(agentTools.activeDelegates, tools, transcript);
+  const isLimitUnset = (prepared.maxSteps ?? definition.maxSteps) === undefined;
+  const followsStepCount = isLimitUnset && 'agent' in definition;
+  const hasDefaultSteps = isLimitUnset && !followsStepCount;
+  const delegation = new Delegation(agentTools.activeDelegates, tools, transcript, hasDefaultSteps);
   const instructions =
     typeof definition.instructions === 'function'
       ? await new PromptFunctions(name, input, context).instructions(definition.instructions)
@@ -100,7 +104,8 @@ export async function openAgent<Input, Output>(
     system: parts.paragraphs,
     hasMarkedInstructions: holdsUntrusted(instructions ?? ''),
     maxSteps: prepared.maxSteps ?? maxSteps,
-    followsStepCount: 'agent' in definition && (prepared.maxSteps ?? definition.maxSteps) === undefined,
+    followsStepCount,
+    hasDefaultSteps,
     activeTools: prepared.activeTools,
     callOptions: prepared.options,
     breakerKeys: definition.prepare && {
@@ -178,6 +183,7 @@ export async function act<Input, Output>(
   attempt.doubts = [...(attempt.doubts ?? []), ...findWarnings(warningSource)];
   if (isOwnStep && attempt.isReadByModel && !isWrapped)
     attempt.noWrites = findNoWrites(conversation, mayWrite);
+  if (isOutputTrusted(agent, context, conversation.tools.trust)) attempt.isOutputTrusted = true;
 
   const { handsOver } = delegation;
   const whole = workspace?.addTo(answer, handsOver) ?? answer;

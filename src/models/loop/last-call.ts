@@ -3,6 +3,7 @@ import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import { canonicalJson } from '../../core/values/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
+import type { JudgedResult } from './call-log';
 import { REPAIRS_MAXIMUM } from './read-answer';
 import type { CutOff } from '../../core/delegation/work-report';
 
@@ -10,6 +11,8 @@ import type { CutOff } from '../../core/delegation/work-report';
  * Number of steps in a row with the same tool calls and the same results, after which the model must answer.
  */
 const SAME_CALLS_MAXIMUM = 5;
+/** Number of answers in a row without a call that ran, after which the model must answer. */
+const REFUSED_ANSWERS_MAXIMUM = 5;
 /** Number of model calls for one more round of tools and the answer. */
 export const CALLS_TO_FINISH = 2;
 
@@ -17,6 +20,7 @@ const REASONS: Readonly<Record<CutOff, string>> = {
   taskFull: LIMIT_REASONS.size,
   maxSteps: 'all calls but one are used up (`maxSteps`)',
   sameCalls: `the last ${SAME_CALLS_MAXIMUM} calls asked the same and got the same`,
+  refusedCalls: `every call of the last ${REFUSED_ANSWERS_MAXIMUM} answers was refused or repeated`,
   repairs: 'earlier answers could not be used',
 };
 
@@ -31,12 +35,13 @@ export function lastCallReason(state: LoopState, hasTools: boolean): string | un
  * undefined if the model may still call tools.
  */
 export function findCutOff(
-  { answers, left, same, repairs, brokenAnswers = 0, isTaskFull, sentBack }: LoopState,
+  { answers, left, same, refusedAnswers = 0, repairs, brokenAnswers = 0, isTaskFull, sentBack }: LoopState,
   hasTools: boolean,
 ): CutOff | undefined {
   if (isTaskFull) return 'taskFull';
   if (answers > 0 && left <= 1) return 'maxSteps';
   if ((same?.[1] ?? 0) >= SAME_CALLS_MAXIMUM) return 'sameCalls';
+  if (refusedAnswers >= REFUSED_ANSWERS_MAXIMUM) return 'refusedCalls';
   if (!hasTools) return undefined;
   if (Math.max(repairs, brokenAnswers) >= REPAIRS_MAXIMUM) return 'repairs';
   // A repair resets `answers`.
@@ -64,4 +69,10 @@ export function countSame(
   ];
   const hash = digest(canonicalJson(work), 12);
   return [hash, before?.[0] === hash ? before[1] + 1 : 1];
+}
+
+/** Returns true if an answer has only read, and has called a `repeatable` tool. Such an answer waits for a change. */
+export function isPolling(results: readonly JudgedResult[]): boolean {
+  const rights = results.map(({ started }) => started?.rights);
+  return rights.every((one) => one?.writes === 'nothing') && rights.some((one) => one?.granted.repeatable);
 }
