@@ -229,6 +229,37 @@ const MONEY = [
     test: { file: 'test/released/calls/continue.test.ts', title: 'repeats no recorded call: %s' },
   },
   {
+    title: 'the answer `always` lifts no other reason',
+    file: 'src/models/gate/allowance.ts',
+    text: "reason === 'trust' || reason === 'repeat'",
+    replacement: 'reason !== null',
+    test: { file: 'test/models/gate/gate.test.ts', title: 'the verdict on $title is: $expected' },
+  },
+  {
+    title: 'a call keeps the rights with which it has begun',
+    file: 'src/models/tools/tool-run.ts',
+    text: 'hasBegun ? requested.begun?.decided : this.decideRights(call)',
+    replacement: 'this.decideRights(call)',
+    test: {
+      file: 'test/models/tools/call-rights.test.ts',
+      title: 'a write that waits stays a write after a deployment of %s',
+    },
+  },
+  {
+    title: 'a function of rights that fails allows nothing',
+    file: 'src/models/tools/declared-rights.ts',
+    text: 'allowWritesAfterUntrusted: false,',
+    replacement: 'allowWritesAfterUntrusted: true,',
+    test: { file: 'test/models/tools/call-rights.test.ts', title: 'for `%s`' },
+  },
+  {
+    title: "a server's hints count only with `hints`",
+    file: 'src/models/mcp/mcp-tools.ts',
+    text: 'hints && readOnlyHint &&',
+    replacement: 'readOnlyHint &&',
+    test: { file: 'test/models/mcp/mcp-rights.test.ts', title: 'a hinted read asks without `hints`' },
+  },
+  {
     title: 'a worker refuses a model agent of another release',
     file: 'src/assembly/cadre-worker.ts',
     text: 'refuseOtherReleases(wholeTeam(given.agents));',

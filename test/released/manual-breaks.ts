@@ -13,4 +13,9 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
   { check: 'runs', at: 'docs/guides/testing.md:199: $ npx jest', changelog: 'Jest needs a line in' },
   { check: 'runs', at: 'docs/guides/testing.md:324: $ npx jest returns', changelog: 'Jest needs a line in' },
   { check: 'runs', at: 'docs/guides/five-patterns.md:413: $ npx jest', changelog: 'Jest needs a line in' },
+  {
+    check: 'runs',
+    at: 'docs/guides/trust.md:90: $ npx tsx review.mts',
+    changelog: 'The text of a question about a tool',
+  },
 ];

@@ -5,6 +5,7 @@
 import type { AnyAgent } from '../../activities/define-agent';
 import { adviseRead } from '../../core/text/advise-read';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { hasBuiltInAct } from '../../activities/definition/built-in-mark';
 import { readChecked } from '../checked-agent';
 import { type Delegate, isAgent } from '../delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from './declared-tools';
@@ -128,7 +129,12 @@ function findSources(agents: readonly AnyAgent[]): Map<string, Source[]> {
   return sources;
 }
 
-function listOwnSources(agent: AnyAgent, team: readonly AnyAgent[]): Source[] {
+/** `callers`: the names of the agents above it. Handoffs by name can lead back to them. */
+function listOwnSources(
+  agent: AnyAgent,
+  team: readonly AnyAgent[],
+  callers: readonly string[] = [],
+): Source[] {
   const tools = listDeclaredTools(agent)
     .filter(({ rights }) => rights.trusted !== true)
     .map(({ name, option, canBeTrusted }) => ({ name, option: canBeTrusted ? option : undefined }));
@@ -137,7 +143,7 @@ function listOwnSources(agent: AnyAgent, team: readonly AnyAgent[]): Source[] {
     .flatMap(({ agent: called }): Source[] => {
       if (!isAgent(called)) return [{ name: `the task ${called.name}`, option: undefined }];
       return listAnswering(called, team)
-        .filter(({ resolvedPolicy }) => !resolvedPolicy.trusted)
+        .filter((one) => mayAnswerUntrusted(one, team, [...callers, agent.name]))
         .map((one) => ({
           name: `the agent ${one.name}`,
           option: `the agent ${one.name}`,
@@ -146,6 +152,15 @@ function listOwnSources(agent: AnyAgent, team: readonly AnyAgent[]): Source[] {
     });
   const board = readChecked(agent)?.definition.board ? [{ name: 'the board', option: undefined }] : [];
   return [...tools, ...board, ...new Map(delegates.map((source) => [source.name, source])).values()];
+}
+
+/** The static form of `isOutputTrusted`. */
+function mayAnswerUntrusted(agent: AnyAgent, team: readonly AnyAgent[], callers: readonly string[]): boolean {
+  if (agent.resolvedPolicy.trusted) return false;
+  const checked = readChecked(agent);
+  if (checked === undefined || !hasBuiltInAct(agent)) return true;
+  if (checked.definition.trusted === false || checked.space !== undefined) return true;
+  return !callers.includes(agent.name) && listOwnSources(agent, team, callers).length > 0;
 }
 
 /** Returns the agents that can write the result of a call: the called one, and all to which handoffs lead. */

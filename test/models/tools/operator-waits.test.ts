@@ -12,7 +12,8 @@ const base = { description: 'For tests', input: z.object({}), run: () => 'ok' };
 const find = { ...base, effect: 'read' } as const;
 const pay = { ...base, trusted: true };
 const sdk = tool({ inputSchema: z.object({}), execute: () => 'ok' });
-const worker = modelAgent({ ...common, name: 'worker' });
+const worker = modelAgent({ ...common, name: 'worker', tools: { find } });
+const writer = modelAgent({ ...common, name: 'writer' });
 const payer = modelAgent({ ...common, name: 'payer', trusted: true, tools: { pay } });
 const back = modelAgent({ ...common, name: 'back', trusted: true, handoffs: ['front', worker] });
 const front = modelAgent({ ...common, name: 'front', trusted: true, handoffs: [back] });
@@ -32,6 +33,7 @@ test.each<[string, object]>([
   ['has only harmless writes', { tools: { find, pay: { ...pay, allowWritesAfterUntrusted: true } } }],
   ['always asks', { tools: { pay: { ...base, approval: true }, send: { ...sdk, needsApproval: true } } }],
   ['vouches for the input of its delegate', { tools: { find }, agents: [{ agent: payer, trusted: true }] }],
+  ['has a delegate without tools', { tools: { pay }, agents: [writer] }],
   ['hands over', { tools: { pay }, handoffs: [worker] }],
   [
     'has only exempt jobs',
