@@ -119,7 +119,7 @@ describe('handoffs', () => {
   };
 
   /** Returns the first of some agents, each of which hands off to the next. */
-  function makeRing(size: number, maxSteps = 20, index = 0): AnyAgent {
+  function makeRing(size: number, maxSteps?: number, index = 0): AnyAgent {
     const next = index === size - 1 ? 'specialist-0' : makeRing(size, maxSteps, index + 1);
     return makeClerk({ name: `specialist-${index}`, tools: { refund, lookup }, handoffs: [next], maxSteps });
   }
