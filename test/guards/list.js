@@ -260,6 +260,13 @@ const MONEY = [
     test: { file: 'test/models/mcp/mcp-rights.test.ts', title: 'a hinted read asks without `hints`' },
   },
   {
+    title: 'the output of a model that has read untrusted text is untrusted',
+    file: 'src/models/tools/output-trust.ts',
+    text: 'return !trust.hasReadUntrusted && !trust.willReadUntrusted;',
+    replacement: 'return true;',
+    test: { file: 'test/access/trust/model-outputs.test.ts', title: 'a write asks after %s' },
+  },
+  {
     title: 'a worker refuses a model agent of another release',
     file: 'src/assembly/cadre-worker.ts',
     text: 'refuseOtherReleases(wholeTeam(given.agents));',
@@ -1078,8 +1085,8 @@ const ACCESS = [
   {
     title: 'a trusted delegate cannot forge a report',
     file: 'src/models/delegation/delegate-texts.ts',
-    text: 'if (author === undefined) return markImitation(`agent ${name}`, short);',
-    replacement: 'if (author === undefined) return short;',
+    text: 'return markImitation(`agent ${name}`, short);',
+    replacement: 'return short;',
     test: {
       file: 'test/activities/run/delegate-reports.system.test.ts',
       title: 'has marks around a trusted text that imitates a report',

@@ -1,6 +1,6 @@
 /**
  * Decides whether a model's call runs, gets an earlier result, asks a person or is refused. Every tool, delegate and
- * handoff passes here. `pass-gate.ts` collects what the rules may know.
+ * handoff passes here. Its caller collects the facts, and `pass-gate.ts` adds trust and counts.
  *
  * Three later steps can still stop a call: the user's approval functions and `toolApproval` (`tools/call-tool.ts`), a
  * person's answer, and the task, which has the last word on its room. The task also asks for a delegate's own approval.

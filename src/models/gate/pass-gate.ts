@@ -53,7 +53,7 @@ export function mustAsk(tools: ToolRun, call: AnnouncedCall): boolean {
   return hasQuestion(toFacts(tools, call));
 }
 
-/** Returns true if some input would make a rule ask. It tries the rules themselves, so a new rule needs no prediction. */
+/** Returns true if some input would make a rule ask. The caller supplies the worst value of each fact that depends on the input. */
 export function mayAsk(tools: ToolRun, call: AnnouncedCall): boolean {
   const facts = toFacts(tools, call);
   if (hasQuestion(facts)) return true;

@@ -131,7 +131,7 @@ export type Ruling =
       readonly terms: Terms;
     };
 
-/** Returns undefined if it has no objection. */
+/** Returns undefined if it has no objection. A call that `hasBegun` must follow its stored terms, so each rule checks that. */
 export type Rule = (facts: GateFacts) => Ruling | undefined;
 
 /** `terms` are those of all rules that ask. `scope`: present if a new question offers `always`. */

@@ -1,4 +1,7 @@
-/** The rights of a call are resolved once, before the gate. The call keeps them, so later code never looks them up by name. */
+/**
+ * The rights of a call are resolved once, before the gate, and the call keeps them. A restored call gets those of its
+ * tool, together with the stored results of the tool's functions.
+ */
 import type { DecidedRights } from '../../storage/transcript/entries';
 import type { ToolRights } from './tool-types';
 
