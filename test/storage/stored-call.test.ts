@@ -17,6 +17,7 @@ const OUTCOMES: { [Kind in CallOutcome['kind']]: Extract<CallOutcome, { kind: Ki
     { kind: 'failed', effect: 'none', returned: { kind: 'idle' } },
     { kind: 'failed', effect: 'possible', key: 'k', hasUsedOnce: true },
     { kind: 'failed', effect: 'uncertain' },
+    { kind: 'failed', effect: 'possible', isReported: true },
   ],
   unanswered: [{ kind: 'unanswered', key: 'k' }],
   denied: [{ kind: 'denied', effect: 'partial' }],

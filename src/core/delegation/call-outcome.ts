@@ -15,6 +15,8 @@ export type CallOutcome =
       readonly kind: 'failed';
       /** Present if the tool has thrown after it called `once`. */
       readonly hasUsedOnce?: true;
+      /** Present if the tool has not thrown, and its result only says that it has failed. */
+      readonly isReported?: true;
       /** Present if the call was idle or reused, and its `toModelOutput` has turned the result into an error. */
       readonly returned?: Success;
     } & Remains)

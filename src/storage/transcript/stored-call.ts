@@ -27,6 +27,7 @@ export interface StoredOutcome {
   readonly isUncertain?: true;
   readonly isPartlyDone?: true;
   readonly hasUsedOnce?: true;
+  readonly isReported?: true;
   readonly key?: string;
 }
 
@@ -95,7 +96,7 @@ function decodeSuccess({ isRepeat, isReused, isIdle }: Flags): Success {
 }
 
 function decodeFailure(stored: StoredOutcome): CallOutcome {
-  const { hasRun, isUnanswered, hasUsedOnce, key } = stored;
+  const { hasRun, isUnanswered, hasUsedOnce, isReported, key } = stored;
   if (isUnanswered) return { kind: 'unanswered', ...omitUndefined({ key }) };
   const remains = decodeRemains(stored);
   // A handoff leaves `hasRun` out, but passes a failure on only if it has an effect.
@@ -104,7 +105,7 @@ function decodeFailure(stored: StoredOutcome): CallOutcome {
   return {
     kind: 'failed',
     ...remains,
-    ...omitUndefined({ hasUsedOnce }),
+    ...omitUndefined({ hasUsedOnce, isReported }),
     ...(returned.kind !== 'completed' && { returned }),
   };
 }
@@ -135,11 +136,11 @@ function encodeFlags(outcome: CallOutcome): Flags {
     case 'unfinished':
       return { ...(outcome.isIdle && { isIdle: true }), hasOpenWork: true, ...encodeEffect(outcome.effect) };
     case 'failed': {
-      const { returned, hasUsedOnce } = outcome;
+      const { returned, hasUsedOnce, isReported } = outcome;
       return {
         ...(returned && encodeFlags(returned)),
         ...encodeRemains(outcome),
-        ...omitUndefined({ hasUsedOnce }),
+        ...omitUndefined({ hasUsedOnce, isReported }),
       };
     }
     case 'unanswered':
