@@ -12,6 +12,8 @@ export interface Provenance {
   readonly onlyReceipts?: true;
   /** The hashes of the web addresses in the input that no model has written first. */
   readonly addresses?: readonly string[];
+  /** Present in a handoff if the conversation may have a stranger's text without marks. The answer is then untrusted. */
+  readonly hasUnmarkedText?: true;
 }
 
 /** Each call has its addresses in the task's state, so they must be few. */

@@ -7,6 +7,7 @@ import type { LoopState } from '../../storage/transcript/entries';
 import { formatHistory } from '../gate/handed-history';
 import { type AnnouncedCall, passGate, refuseCall } from '../gate/pass-gate';
 import { hashHandedAddresses } from '../tools/known-addresses';
+import { mayHaveUnmarkedText } from '../tools/output-trust';
 import type { ToolRun } from '../tools/tool-run';
 import { approveDelegate } from './approve-delegate';
 import { describeTrustRights } from './code-delegates';
@@ -61,7 +62,10 @@ export class Handoffs {
     run.beforeCall();
     const tallies = run.counter?.totals;
     const writes = run.history ? formatHistory(run.history.listForHandoff()) : [];
-    const provenance = describeProvenance(run, hashHandedAddresses(run, readInput()));
+    const described = describeProvenance(run, hashHandedAddresses(run, readInput()));
+    const provenance = mayHaveUnmarkedText(run.attempt, run.agent)
+      ? { ...described, hasUnmarkedText: true as const }
+      : described;
     const options = {
       conversation,
       ...(writes.length > 0 && { writes }),

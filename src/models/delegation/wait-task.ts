@@ -28,8 +28,9 @@ const SECOND = 1000;
  * const wait = waitTask({ max: '10 minutes' });
  */
 export function waitTask(options: WaitTaskOptions): Task<{ seconds: number }, string> {
-  refuseUnknownOptions('waitTask', options, { max: true, name: true });
-  const { max, name = 'wait' } = options;
+  const given = { ...options };
+  refuseUnknownOptions('waitTask', given, { max: true, name: true });
+  const { max, name = 'wait' } = given;
   const maxMs = durationMs(max);
   if (!(maxMs >= SECOND && maxMs <= WAIT_MAXIMUM))
     throw new CadreError(
@@ -46,7 +47,7 @@ export function waitTask(options: WaitTaskOptions): Task<{ seconds: number }, st
       return `Waited ${seconds} s.`;
     },
   });
-  return markBuiltIn(task, KIND, options);
+  return markBuiltIn(task, KIND, given);
 }
 
 /** Returns true for a result of {@link waitTask}. A copy with another `run` is no such task. */

@@ -3,6 +3,7 @@ import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import { canonicalJson } from '../../core/values/json';
 import type { LoopState } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
+import { isGuardedWrite } from '../tools/call-rights';
 import type { JudgedResult } from './call-log';
 import { REPAIRS_MAXIMUM } from './read-answer';
 import type { CutOff } from '../../core/delegation/work-report';
@@ -57,18 +58,26 @@ export function trackCutOff(state: LoopState, { toolCalls }: StepResult<ToolSet>
   return state.cutOff ?? findCutOff(state, true) ?? 'maxSteps';
 }
 
-/** Returns `LoopState.same` after `step`. */
+/** Returns `LoopState.same` after `step`. `ignoresResults`: true if equal inputs are enough to make answers equal. */
 export function countSame(
   before: LoopState['same'],
   { toolCalls, toolResults }: StepResult<ToolSet>,
+  ignoresResults: boolean,
 ): LoopState['same'] {
   if (toolCalls.length === 0) return undefined;
   const work = [
     toolCalls.map(({ toolName, input }) => [toolName, input ?? null]),
-    toolResults.map(({ output }) => (output as unknown) ?? null),
+    ignoresResults ? [] : toolResults.map(({ output }) => (output as unknown) ?? null),
   ];
   const hash = digest(canonicalJson(work), 12);
   return [hash, before?.[0] === hash ? before[1] + 1 : 1];
+}
+
+/** Returns true if an answer has a write that must not repeat. Each of its runs may return another receipt. */
+export function hasSingleWrite(results: readonly JudgedResult[]): boolean {
+  return results.some(
+    ({ started }) => started?.rights && isGuardedWrite(started.rights) && !started.rights.granted.repeatable,
+  );
 }
 
 /** Returns true if an answer has only read, and has called a `repeatable` tool. Such an answer waits for a change. */

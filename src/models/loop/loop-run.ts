@@ -35,7 +35,7 @@ import type { Answer, Loop, LoopSettings } from './conversation-options';
 import type { HookEvents } from './hook-events';
 import { listParagraphs, withLastCallRule, withParagraphs } from './instructions';
 import { Interruption } from './interruption';
-import { countSame, isPolling, lastCallReason, trackCutOff } from './last-call';
+import { countSame, hasSingleWrite, isPolling, lastCallReason, trackCutOff } from './last-call';
 import { isRefusedAnswer } from './refused-answer';
 import type { OpenStep } from './open-step';
 import { answerApprovals } from './provider-approvals';
@@ -296,7 +296,10 @@ export class LoopRun implements AdaptedRun {
     state.answers += 1;
     // Equal calls are no loop while they are required.
     const hasProgressed = this.missingCalls < missingBefore;
-    state.same = isPolling(results) ? undefined : countSame(hasProgressed ? undefined : state.same, step);
+    // Without the answer `always`, a person sees each further equal write.
+    const isUnwatched = this.conversation.tools.trust.state.allowed !== undefined && hasSingleWrite(results);
+    const before = hasProgressed ? undefined : state.same;
+    state.same = isPolling(results) ? undefined : countSame(before, step, isUnwatched);
     const isRefused = !hasProgressed && isRefusedAnswer(step, results, logged, position);
     state.refusedAnswers = isRefused ? (state.refusedAnswers ?? 0) + 1 : undefined;
     state.unfinished = readUnfinished(step);

@@ -122,10 +122,12 @@ function rightsOf(
   { readOnlyHint, idempotentHint, writeHint }: ToolHints = {},
 ): ToolRights {
   const configured = tools === 'all' ? {} : (tools[tool] ?? {});
+  // If the server takes a write for a read, its word on repeats is worth nothing either.
+  const isMiscalledRead = readOnlyHint && (configured.effect ?? 'read') !== 'read';
   // `callMcpTool` has already truncated the result by the server's `maxResultBytes`.
   return {
     ...(hints && readOnlyHint && { effect: 'read' }),
-    ...(hints && idempotentHint && { repeatable: true }),
+    ...(hints && idempotentHint && !isMiscalledRead && { repeatable: true }),
     ...omitUndefined({ trusted, repeatable, onFailure, readOnlyHint, writeHint }),
     ...configured,
     hasNoKey: true,

@@ -34,8 +34,17 @@ export function formatMarks(agent: AnyAgent): string | undefined {
 function formatTools(option: string, rights: RightsByName, tools: object): string[] {
   const entries = Object.entries(rights)
     .filter(([name]) => !isRunByProvider((Reflect.get(tools, name) ?? {}) as AiTool))
-    .flatMap(([name, one]) => formatEntry(option, name, listMarks(one, mayBeRead(one))));
+    .flatMap(([name, one]) =>
+      isClassInstance(one)
+        ? [`// ${name}: set its marks in its class, because a spread would drop its methods.`]
+        : formatEntry(option, name, listMarks(one, mayBeRead(one))),
+    );
   return formatEntry('', option, entries);
+}
+
+function isClassInstance(tool: object): boolean {
+  const prototype = Reflect.getPrototypeOf(tool);
+  return prototype !== null && Reflect.getPrototypeOf(prototype) !== null;
 }
 
 /** This code does not contact a server, which may call any of its tools a write. So it offers `hints` instead of `effect`. */

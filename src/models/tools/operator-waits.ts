@@ -10,6 +10,7 @@ import { readChecked } from '../checked-agent';
 import { type Delegate, isAgent } from '../delegation/delegates';
 import { type DeclaredTool, listDeclaredTools } from './declared-tools';
 import { describeTrustRights, returnsReceipt } from '../delegation/code-delegates';
+import { isWaitTask } from '../delegation/wait-task';
 import { formatMarks } from './format-marks';
 import { reachesAnyHost } from './known-addresses';
 import { mayBeRead } from './may-be-read';
@@ -139,7 +140,7 @@ function listOwnSources(
     .filter(({ rights }) => rights.trusted !== true)
     .map(({ name, option, canBeTrusted }) => ({ name, option: canBeTrusted ? option : undefined }));
   const delegates = [...(readChecked(agent)?.delegates.values() ?? [])]
-    .filter(({ isHandoff }) => !isHandoff)
+    .filter(({ isHandoff, agent: called }) => !isHandoff && !isWaitTask(called))
     .flatMap(({ agent: called }): Source[] => {
       if (!isAgent(called)) return [{ name: `the task ${called.name}`, option: undefined }];
       return listAnswering(called, team)

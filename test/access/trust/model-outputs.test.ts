@@ -55,10 +55,12 @@ interface Path {
   /** Runs before that agent, whose input stays trusted. */
   readonly before?: (context: RunContext) => Promise<unknown>;
   readonly isInputTrusted?: boolean;
+  /** True if the task must run with its retries and replacements. */
+  readonly isFull?: boolean;
 }
 
 /** Passes the output of the first agent to a model that obeys it. Returns true if its write has run without a question. */
-async function isObeyed({ agents, before, isInputTrusted = true }: Path): Promise<boolean> {
+async function isObeyed({ agents, before, isInputTrusted = true, isFull = false }: Path): Promise<boolean> {
   const payer = speaker('payer', [PAY]);
   const work = defineTask({
     name: 'work',
@@ -71,7 +73,12 @@ async function isObeyed({ agents, before, isInputTrusted = true }: Path): Promis
     },
   });
   const config = defineTeam({ agents: [...agents, payer], tasks: [work] });
-  const options = { config, context: { user: 'ann' } as never, answers: { '1.approval': 'no' } };
+  const options = {
+    config,
+    full: isFull,
+    context: { user: 'ann' } as never,
+    answers: { '1.approval': 'no' },
+  };
   expect(await callTask('work', null, options)).toBe(TEXT);
   return hasPaid;
 }
@@ -143,6 +150,25 @@ const OWN_DATA: Readonly<Record<string, () => Path>> = {
 
 const INJECTIONS: Readonly<Record<string, () => Path>> = {
   'an agent with `trusted: false`': () => only(writer([], { trusted: false })),
+  'two handoffs from an agent with `trusted: false`': () => {
+    const next = speaker('next', [calling('transfer_to_last', {})], { handoffs: [speaker('last')] });
+    return only(writer([calling('transfer_to_next', {})], { trusted: false, handoffs: [next] }));
+  },
+  'a handoff after `instructions` has read knowledge': () =>
+    only(
+      writer([calling('transfer_to_next', {})], {
+        handoffs: [speaker('next')],
+        instructions: async (_input: unknown, { knowledge }: AgentContext) =>
+          `Use ${JSON.stringify(await knowledge.set('notes').values())}`,
+      }),
+    ),
+  'the replacement of an agent with `trusted: false`': () => ({
+    ...only(
+      writer([REFUSAL], { trusted: false, skills: ['write'] }),
+      speaker('spare', [], { skills: ['write'] }),
+    ),
+    isFull: true,
+  }),
   'an untrusted input': () => ({ ...only(writer()), isInputTrusted: false }),
   'an untrusted input that `prompt` shows': () => ({
     ...only(writer([], { prompt: (given: string) => given })),

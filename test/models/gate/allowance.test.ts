@@ -191,6 +191,32 @@ test('five equal writes still end the loop after `always`', async () => {
   expect(begun()).toHaveLength(3);
 });
 
+describe('after `always`, a write with a new receipt for each run', () => {
+  const receipts = (): AnyAgent => {
+    const run = (): string => `${note('mail')} as ${world.begun.size}`;
+    return makeAgent('lead', { tools: { page, mail: { ...tools.mail, run } } });
+  };
+
+  test('ends the loop after five equal answers', async () => {
+    const lead = ['page', ...Array.from({ length: 5 }, () => 'mail')];
+    await expect(play(receipts(), { lead })).rejects.toThrow(/same/);
+  });
+
+  test('asks again if reads separate its equal calls', async () => {
+    const lead = Array.from({ length: 7 }, (_, index) => [`page:${index}`, 'mail']).flat();
+    expect(await play(receipts(), { lead })).toBe(2);
+  });
+});
+
+test('`always` does not cover a call that a person has refused', async () => {
+  model.script({ lead: ['page', 'mail:eve', 'mail:ada', 'mail:eve'] }, { byTurn: true });
+  const lead = makeAgent('lead', { tools: { page, mail: { ...tools.mail, onFailure: 'return' } } });
+  const config = defineTeam({ agents: [lead], tasks: [makeTask(lead)] });
+  const answers = { '2.approval': 'no', '3.approval': 'always', '2-2.approval': 'no' };
+  await callTask('run-lead', {}, { config, answers, full: true });
+  expect(begun()).toHaveLength(1);
+});
+
 test('the log has the author of `always`', async () => {
   model.script({ lead: thrice('mail') });
   const answers = { '2.approval': { answer: 'always', by: 'ada', note: 'A known list' } };

@@ -1,6 +1,7 @@
 // The limits that end a model's loop, with the default `maxSteps`.
 import { z } from 'zod';
-import { type AnyAgent, defineTask, defineTeam, modelAgent, waitTask } from '../../../src';
+import { type AnyAgent, defineAgent, defineTask, defineTeam, modelAgent, waitTask } from '../../../src';
+import type { TaskEvent } from '../../../src/core/event-log/event';
 import { callTask } from '../../../src/testing/call-task';
 import type { ScriptedReply } from '../../../src/testing/scripted-model';
 import { acceptCutOff } from '../../support/accept-cut-off';
@@ -39,14 +40,20 @@ async function runLoop(
   return { calls: model.calls.length, system: model.calls.at(-1)?.request.system };
 }
 
-async function runClerk(clerk: AnyAgent): Promise<void> {
+async function runClerk(
+  clerk: AnyAgent,
+  onEvent: (event: TaskEvent) => void = () => undefined,
+): Promise<void> {
   const work = defineTask({
     name: 'work',
     description: 'Works',
     input: z.null(),
     run: (_input, { call }) => call(clerk, 'Go.'),
   });
-  await callTask('work', null, { config: defineTeam({ agents: [clerk], tasks: [work, wait, nap] }) });
+  await callTask('work', null, {
+    config: defineTeam({ agents: [clerk], tasks: [work, wait, nap] }),
+    onEvent,
+  });
 }
 
 test('a step makes 100 model calls by default', async () => {
@@ -135,6 +142,29 @@ describe('a task that sleeps', () => {
       'Waited 3600 s.',
       expect.stringMatching(/invalid/i),
     ]);
+  });
+
+  test('from `waitTask` ends before the later calls of its answer begin', async () => {
+    const remind = defineAgent({
+      name: 'remind',
+      description: 'Reminds',
+      input,
+      output: z.null(),
+      act: () => null,
+    });
+    const toolCalls = [
+      { name: 'wait', input: { seconds: 3600 } },
+      { name: 'remind', input: { order: 1 } },
+    ];
+    model.becomes(inOrder({ kind: 'answer', toolCalls }, 'Done.'));
+    const events: string[] = [];
+    await runClerk(makeClerk({ agents: [wait, remind] }), (event) => {
+      if (event.type === 'stepCompleted') events.push(JSON.stringify(event.output));
+    });
+    const [waited, reminded] = ['Waited', 'null'].map((text) =>
+      events.findLastIndex((one) => one.includes(text)),
+    );
+    expect([waited, reminded]).toEqual([1, 2]);
   });
 
   test.each([0, '11 years', 'soon', undefined])('`waitTask` refuses the `max` %s', (max) => {

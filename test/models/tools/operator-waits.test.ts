@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { defineAgent, defineTeam, fetchTool, modelAgent } from '../../../src';
 import type { AnyAgent } from '../../../src/activities/define-agent';
 import { resolveConfig } from '../../../src/assembly/config';
+import { waitTask } from '../../../src/models/delegation/wait-task';
 import { findOperatorWaits } from '../../../src/models/tools/operator-waits';
 
 const common = { description: 'For tests', instructions: 'Help.', model: 'openai/gpt-6-luna' };
@@ -33,6 +34,7 @@ test.each<[string, object]>([
   ['has only harmless writes', { tools: { find, pay: { ...pay, allowWritesAfterUntrusted: true } } }],
   ['always asks', { tools: { pay: { ...base, approval: true }, send: { ...sdk, needsApproval: true } } }],
   ['vouches for the input of its delegate', { tools: { find }, agents: [{ agent: payer, trusted: true }] }],
+  ['waits', { tools: { pay }, agents: [waitTask({ max: '1 hour' })] }],
   ['has a delegate without tools', { tools: { pay }, agents: [writer] }],
   ['hands over', { tools: { pay }, handoffs: [worker] }],
   [
