@@ -257,7 +257,7 @@ const MONEY = [
     file: 'src/models/mcp/mcp-tools.ts',
     text: 'hints && readOnlyHint &&',
     replacement: 'readOnlyHint &&',
-    test: { file: 'test/models/mcp/mcp-rights.test.ts', title: 'a hinted read asks without `hints`' },
+    test: { file: 'test/models/mcp/mcp-rights.test.ts', title: '%s' },
   },
   {
     title: 'the output of a model that has read untrusted text is untrusted',
@@ -2148,8 +2148,8 @@ const EFFECTS = [
   {
     title: 'a second try in another turn repeats no effect of `once` unasked',
     file: 'src/features/thread/worker/replaced-writes.ts',
-    text: "['isUnanswered', 'hasUsedOnce']",
-    replacement: "['isUnanswered']",
+    text: " || (recorded.kind === 'failed' && recorded.hasUsedOnce)",
+    replacement: '',
     test: {
       file: 'test/models/gate/writes.system.test.ts',
       title: 'asks after Regenerate if it has used `once`',

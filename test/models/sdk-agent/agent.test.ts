@@ -52,6 +52,8 @@ function makeTeam(
   // Cadre skips the writes after the call of an unknown tool.
   const calls = scenario.answers.flat();
   const hasUnknownTool = calls.includes('misspelt') && !scenario.features.includes('repair');
+  // A tool with `compensate` is always a write.
+  const hasSteps = interruption === 'tools with compensate' && !hasUnknownTool;
   const rights = Object.keys(agent.tools)
     .filter((name) => name !== 'web')
     .map((name) => [
@@ -59,7 +61,7 @@ function makeTeam(
       {
         ...(hasUnknownTool ? { effect: 'read' } : UNRESTRICTED_WRITE),
         approval: interruption === 'approvals',
-        ...(interruption === 'tools with compensate' && canBeStep(name) && { compensate: () => undefined }),
+        ...(hasSteps && canBeStep(name) && { compensate: () => undefined }),
       },
     ]);
   const desk = modelAgent({
