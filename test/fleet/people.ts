@@ -239,6 +239,9 @@ export class People {
       const how = dossier.fence({ id: own, what: 'done', attempt: 0, resolutions }) ? 'skip' : 'retry';
       return this.repeat(() => task.resolve(step, how, 'asked the service').catch(ignore('NotParked')));
     }
+    // The contestants of a job's race are async functions, and only the winner's result is used.
+    if (step.endsWith('race-losers'))
+      return this.repeat(() => task.answer(step, 'undo', { hash: question.hash }).catch(ignore('NotAsked')));
     // After a notice, the trust rule asks before the next background job starts.
     if (dossier.job.startedIn !== undefined && isTurn(taskId))
       return this.repeat(() => task.answer(step, 'yes', { hash: question.hash }).catch(ignore('NotAsked')));

@@ -65,7 +65,7 @@ const makeTask = (name: string, body: () => Body) =>
   });
 const inner = makeTask('inner', () => inside);
 
-function run(body: Body): Promise<unknown> {
+function run(body: Body, answers: Record<string, string> = {}): Promise<unknown> {
   log = [];
   events = [];
   slowStarted = new Promise((resolve) => (markSlowStarted = resolve));
@@ -73,13 +73,16 @@ function run(body: Body): Promise<unknown> {
     agents: [book, slow, watch, spare, lead, echo, origins],
     tasks: [makeTask('job', () => body), inner],
   };
-  return callTask('job', '', { config, full: true, onEvent: (event) => events.push(event) });
+  return callTask('job', '', { config, answers, full: true, onEvent: (event) => events.push(event) });
 }
 
 /** In `callTask`, a sleep ends only when no step runs. */
 const settle = ({ sleep }: RunContext): Promise<void> => sleep('1 day');
 const listUndone = (): string[] => log.filter((line) => line.startsWith('undo'));
+const listQuestions = (): TaskEvent[] =>
+  events.filter((event) => event.type === 'stepCompleted' && event.step.endsWith('race-losers'));
 const PIVOT = { kind: 'pivot' } as const;
+const NEVER = new Promise<never>(() => undefined);
 
 describe('an aborted call', () => {
   test('rejects, is not replaced, and is undone before the next step', async () => {
@@ -184,6 +187,8 @@ describe('a finished loser of a race', () => {
     ['`Promise.race`', (winner, loser) => Promise.race([winner, loser])],
     ['`Promise.any`', (winner, loser) => Promise.any([winner, loser])],
     ['`catch`', (winner, loser) => Promise.any([winner, loser.catch(String)])],
+    ['an inner race that it has won', (winner, loser) => Promise.race([winner, Promise.any([loser, NEVER])])],
+    ['`Promise.all` in a race', (winner, loser) => Promise.race([winner, Promise.all([loser, NEVER])])],
     [
       'a race after its end',
       (winner, loser, context) => settle(context).then(() => Promise.race([winner, loser])),
@@ -199,7 +204,17 @@ describe('a finished loser of a race', () => {
 
   test.each<[string, Use]>([
     ['is awaited later', (winner, loser) => Promise.race([winner, loser]).then(async () => await loser)],
-    ['has a `then`', (winner, loser) => Promise.race([winner, loser.then(String)])],
+    [
+      'is awaited later behind a `then`',
+      (winner, loser) => {
+        const wrapped = loser.then(String);
+        return Promise.race([winner, wrapped]).then(() => wrapped);
+      },
+    ],
+    [
+      'wins an inner and an outer race',
+      (winner, loser) => Promise.all([winner, Promise.race([Promise.any([loser, NEVER]), NEVER])]),
+    ],
     [
       'wins another race',
       (winner, loser) =>
@@ -241,6 +256,112 @@ describe('a finished loser of a race', () => {
       await Promise.all(running);
     });
     expect(log).toEqual(['room', 'tent', 'bus']);
+  });
+
+  test.each<[string, (context: RunContext) => Promise<unknown>]>([
+    [
+      'a Map',
+      async (context) => {
+        const running = new Map<string, Promise<unknown>>();
+        for (const item of ['room', 'tent', 'bus']) {
+          running.set(
+            item,
+            context.call(book, item).then(() => running.delete(item)),
+          );
+          if (running.size === 2) await Promise.race(running.values()).then(() => settle(context));
+        }
+        await Promise.all(running.values());
+      },
+    ],
+    [
+      'an array',
+      async (context) => {
+        const running: Promise<unknown>[] = [];
+        for (const item of ['room', 'tent', 'bus']) {
+          const one: Promise<unknown> = context
+            .call(book, item)
+            .then(() => running.splice(running.indexOf(one), 1));
+          if (running.push(one) === 2) await Promise.race(running).then(() => settle(context));
+        }
+        await Promise.all(running);
+      },
+    ],
+    [
+      'a list of all its async functions',
+      async (context) => {
+        const all: Promise<unknown>[] = [];
+        for (const item of ['room', 'tent', 'bus']) {
+          all.push((async () => ({ item: await context.call(book, item) }))());
+          if (all.length > 1) await Promise.race(all.slice(-2)).then(() => settle(context));
+        }
+        await Promise.all(all);
+      },
+    ],
+  ])('stays without a question in a pool with %s', async (_title, pool) => {
+    await run(pool);
+    expect(log).toEqual(['room', 'tent', 'bus']);
+  });
+
+  describe('whose result a handler has received', () => {
+    const wrap = async (call: Promise<string>): Promise<object> => ({ item: await call });
+    const wrapped: Use = (winner, loser) => Promise.any([wrap(winner), wrap(loser)]);
+
+    describe.each<[string, Use]>([
+      ['an async function', wrapped],
+      ['`then`', (winner, loser) => Promise.race([winner, loser.then(String)])],
+      ['`finally`', (winner, loser) => Promise.race([winner, loser.finally(String)])],
+      ['an inner race', (winner, loser) => Promise.race([winner, Promise.any([wrap(loser), NEVER])])],
+      ['a race before a pivot', (...all) => wrapped(...all).then(() => all[2].call(echo, '', PIVOT))],
+      [
+        'an async function that still runs',
+        (winner, loser, { receive }) =>
+          Promise.race([winner, (async () => [await loser, await receive('never')])()]),
+      ],
+      [
+        'a called task',
+        async (winner, loser, { call }) => {
+          await Promise.all([winner, loser]);
+          inside = racing(wrapped);
+          await call(inner, '');
+        },
+      ],
+    ])('in %s', (_title, use) => {
+      test.each([
+        ['keep', []],
+        ['undo', ['undo tent (completed)']],
+      ])('follows the answer %s', async (answer, undone) => {
+        await run(racing(use), { 'race-losers': answer, 'inner.race-losers': answer });
+        expect(listQuestions()).toHaveLength(1);
+        expect(listUndone()).toEqual(undone);
+      });
+    });
+
+    test('stops the running calls, starts no pivot, and keeps the result while a person decides', async () => {
+      const result = await run(
+        async (context) => {
+          await racing(wrapped)(context);
+          void context.call(slow, 'bus').then(() => context.call(book, 'late'), String);
+          await context.call(watch, '');
+          void context.call(book, 'pivot', PIVOT);
+          return 'done';
+        },
+        { 'race-losers': 'keep' },
+      );
+      expect([result, log]).toEqual(['done', ['room', 'tent', 'undo bus (unknown)']]);
+    });
+
+    test('asks nothing if it has no compensation', async () => {
+      await run(async (context) => {
+        await Promise.any(['room', 'tent'].map((item) => wrap(context.call(echo, item))));
+        await settle(context);
+      });
+      expect(listQuestions()).toEqual([]);
+    });
+
+    test('is undone without a question if `run` returns before its delivery', async () => {
+      await run(({ call }) => wrapped(call(book, 'room'), call(book, 'tent'), {} as RunContext));
+      expect([listQuestions(), listUndone()]).toEqual([[], [expect.stringContaining('undo tent')]]);
+    });
   });
 
   test('stays if it comes after the pivot', async () => {

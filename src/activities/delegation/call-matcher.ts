@@ -15,7 +15,7 @@ import { digest } from '../../util/digest';
 import type { Task } from '../tasks/define-task';
 import { isTask } from '../tasks/tasks-by-name';
 import { AT_ONCE, AT_ONCE_MAXIMUM, resolveAtOnce } from '../../core/task/rows';
-import { MAP_WORKFLOW } from '../../core/naming/names';
+import { MAP_WORKFLOW, PERSON } from '../../core/naming/names';
 import { countOf } from '../../core/text/count-of';
 import { MAP_ITEMS_MAXIMUM } from '../../core/delegation/map';
 import { queueRefused } from '../tasks/queue-key';
@@ -182,6 +182,22 @@ export class CallMatcher {
       input,
       wait,
     }));
+  }
+
+  /** Adds a question that Cadre itself asks for the caller. Only `name` identifies it, so its text may change. */
+  askOwnQuestion(name: string, input: object): MatchedCall {
+    return this.match({ ownQuestion: name }, name, undefined, (id) => ({
+      id,
+      agent: PERSON,
+      instruction: '',
+      input,
+    }));
+  }
+
+  /** Returns true if an earlier pass has recorded that question. */
+  hasOwnQuestion(name: string): boolean {
+    const records = this.unmatched.get(hashText(canonicalJson({ ownQuestion: name })));
+    return records?.some(({ spare }) => !spare) === true;
   }
 
   /** Returns the recorded calls that the caller has not repeated, in their order. */

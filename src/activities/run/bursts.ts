@@ -6,9 +6,11 @@ import { nextTick } from 'node:process';
 import { setImmediate } from 'node:timers';
 import { promiseHooks } from 'node:v8';
 import { isRecord } from '../../core/values/json';
+import { PromiseFlow, type RaceEntry } from './promise-flow';
 import { type UnrecordedRead, watchUnrecordedReads } from './unrecorded-reads';
 
 const RACES = ['race', 'any'] as const;
+const JOINS = ['all', 'allSettled'] as const;
 
 type Method<Result> = (this: unknown, argument: unknown) => Result;
 
@@ -26,8 +28,10 @@ export class Bursts {
   private readonly races = new WeakSet<Promise<unknown>>();
   /** Derived promises that have decided a race. */
   private readonly winners = new WeakSet<Promise<unknown>>();
-  /** Promises from `catch`, which pass a value on without running a handler. */
-  private readonly passing = new WeakSet<Promise<unknown>>();
+  /** Derived promises that pass a value on without running a handler, with the promise that gets the value. */
+  private readonly passing = new WeakMap<Promise<unknown>, Promise<unknown>>();
+  private readonly entries: RaceEntry[] = [];
+  private readonly flow = new PromiseFlow();
   private readonly rejected = new Map<Promise<unknown>, unknown>();
   /** Promises that were not derived from another one. */
   private readonly roots = new WeakSet<Promise<unknown>>();
@@ -62,7 +66,13 @@ export class Bursts {
           }),
         );
         const stopHook = this.watchPromises(made);
-        const restores = [...this.watchRaces(made), this.watchCatches(), this.watchTimerSignals()];
+        const restores = [
+          ...this.watchRaces(made),
+          ...this.watchJoins(made),
+          ...this.watchDeletions(),
+          this.watchCatches(),
+          this.watchTimerSignals(),
+        ];
         const stopReads = this.unrecordedRead
           ? undefined
           : watchUnrecordedReads((read) => (this.unrecordedRead = read));
@@ -79,10 +89,16 @@ export class Bursts {
     );
   }
 
-  /** Returns true if `promise` has lost a race and has won none, and if no handler or `await` gets its value. */
+  /** Returns true if the value of `promise` ends in races that it has lost, and no handler or `await` gets it. */
   hasOnlyLost(promise: Promise<unknown>): boolean {
     const receivers = this.listReceivers(promise);
-    return receivers.length > 0 && receivers.every((one) => this.decided.has(one) && !this.winners.has(one));
+    return receivers.length > 0 && receivers.every((one) => this.reportsLoss(one));
+  }
+
+  /** Returns the promises that lead to the loser of a race, and to none of `goals`. See {@link PromiseFlow}. */
+  findRaced(goals: readonly Promise<unknown>[], open: readonly Promise<unknown>[]): Set<Promise<unknown>> {
+    const lost = this.entries.filter(({ reporter }) => this.reportsLoss(reporter));
+    return this.flow.findRaced(lost, goals, new Set(open.filter((promise) => this.derived.has(promise))));
   }
 
   /** Returns true if the function may have received `value` in a way that {@link hasOnlyLost} cannot see. */
@@ -91,9 +107,14 @@ export class Bursts {
   }
 
   private listReceivers(promise: Promise<unknown>): Promise<unknown>[] {
-    return (this.derived.get(promise) ?? []).flatMap((next) =>
-      this.passing.has(next) ? this.listReceivers(next) : [next],
-    );
+    return (this.derived.get(promise) ?? []).flatMap((next) => {
+      const target = this.reportsLoss(next) ? undefined : this.passing.get(next);
+      return target === undefined ? [next] : this.listReceivers(target);
+    });
+  }
+
+  private reportsLoss(promise: Promise<unknown>): boolean {
+    return this.decided.has(promise) && !this.winners.has(promise);
   }
 
   /** Adds new promises to `made`, and notes their relations, until the returned function is called. */
@@ -102,6 +123,7 @@ export class Bursts {
     return promiseHooks.createHook({
       init: (promise, parent: Promise<unknown> | undefined) => {
         made.push(promise);
+        this.flow.noteCreated(promise, parent, reacting);
         if (parent === undefined) this.roots.add(promise);
         else if (this.derived.has(parent)) this.derived.get(parent)?.push(promise);
         else this.derived.set(parent, [promise]);
@@ -109,6 +131,7 @@ export class Bursts {
       before: (promise) => void (reacting = promise),
       after: () => void (reacting = undefined),
       settled: (promise) => {
+        this.flow.noteSettled(promise, reacting);
         if (promise === reacting && this.roots.has(promise)) this.relays.add(promise);
         if (reacting !== undefined && this.races.has(promise)) this.winners.add(reacting);
       },
@@ -124,9 +147,46 @@ export class Bursts {
         const race = original(contestants);
         const reporters = made.slice(before).filter((promise) => promise !== race);
         this.races.add(race);
-        return race.finally(() => {
+        this.flow.noteRace(race, reporters);
+        for (const contestant of contestants) this.addEntry(contestant, given);
+        const result = race.finally(() => {
           for (const promise of reporters) this.decided.add(promise);
         });
+        for (const promise of reporters) this.passing.set(promise, result);
+        return result;
+      }),
+    );
+  }
+
+  /** Call this right after the race has subscribed to `contestant`. */
+  private addEntry(contestant: unknown, given: unknown): void {
+    if (!(contestant instanceof Promise)) return;
+    const reporter = this.derived.get(contestant)?.at(-1);
+    const list = Array.isArray(given) ? given : undefined;
+    if (reporter !== undefined) this.entries.push({ contestant, reporter, list });
+  }
+
+  private watchJoins(made: readonly Promise<unknown>[]): (() => void)[] {
+    return JOINS.map((name) =>
+      wrapMethod<Promise<unknown>>(Promise, name, (original, given) => {
+        const members = [...(given as Iterable<unknown>)];
+        const before = made.length;
+        const join = original(members);
+        const reporters = made.slice(before).filter((promise) => promise !== join);
+        this.flow.noteJoin(join, reporters);
+        for (const promise of reporters) this.passing.set(promise, join);
+        return join;
+      }),
+    );
+  }
+
+  /** A pool deletes its finished calls from a Set or a Map. */
+  private watchDeletions(): (() => void)[] {
+    return [Set.prototype, Map.prototype].map((prototype) =>
+      wrapMethod(prototype, 'delete', (original, key, collection) => {
+        this.flow.noteDeleted(key);
+        if (collection instanceof Map) this.flow.noteDeleted(Map.prototype.get.call(collection, key));
+        return original(key);
       }),
     );
   }
@@ -135,7 +195,7 @@ export class Bursts {
   private watchCatches(): () => void {
     return wrapMethod<Promise<unknown>>(Promise.prototype, 'catch', (original, handler) => {
       const next = original(handler);
-      this.passing.add(next);
+      this.passing.set(next, next);
       return next;
     });
   }
@@ -166,11 +226,11 @@ export class Bursts {
 function wrapMethod<Result>(
   owner: object,
   name: string,
-  wrapper: (original: Method<Result>, argument: unknown) => Result,
+  wrapper: (original: Method<Result>, argument: unknown, receiver: unknown) => Result,
 ): () => void {
   const original = Reflect.get(owner, name) as Method<Result>;
   Reflect.set(owner, name, function (this: unknown, argument: unknown) {
-    return wrapper(original.bind(this), argument);
+    return wrapper(original.bind(this), argument, this);
   });
   return () => void Reflect.set(owner, name, original);
 }

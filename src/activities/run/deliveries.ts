@@ -75,11 +75,20 @@ export class Deliveries {
       const call = this.running.open.get(record.id);
       // The task must first record the stop of a call that this pass has aborted.
       if (call === undefined || (call.signal?.aborted && !reported.has(call.id))) continue;
+      if (!this.running.accepts(call.id)) continue;
       const problem = await this.deliver(record, isTimer ? until : 0);
       if (problem !== undefined) return problem;
     }
     await this.deliverMessages(Infinity);
     return undefined;
+  }
+
+  /** Returns the running calls to stop: those with an aborted signal, and those without which the function has returned. */
+  listAborted(): string[] {
+    const { running, request } = this;
+    const ended = new Set(request.ended.map(({ id }) => id));
+    const abandoned = running.listAbandoned().filter(({ id, isAgent }) => isAgent && !ended.has(id));
+    return [...new Set([...running.listAborted(), ...abandoned.map(({ id }) => id)])];
   }
 
   /** Returns the recorded calls of agents that the function gives up by returning. Undefined if there are none. */
@@ -101,7 +110,7 @@ export class Deliveries {
   private async deliverMessages(sentBy: number): Promise<void> {
     for (const message of this.unread) {
       const step = message.sentAt <= sentBy ? this.findReceiver(message)?.id : undefined;
-      if (step === undefined || this.running.end() !== undefined) continue;
+      if (step === undefined || !this.running.accepts(step)) continue;
       this.unread.delete(message);
       const problem = await this.deliver(
         { id: step, key: '', agent: 'receive', result: { output: message.data } },

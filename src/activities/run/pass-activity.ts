@@ -86,15 +86,17 @@ async function reportPass(
   const repeated = matcher.findRepeated();
   if (repeated !== undefined) throw callRepeated(`The task "${running.task}"`, repeated);
   const givenUp = end && deliveries.listGivenUp();
-  const aborted = omitUndefined({ aborted: orUndefined(running.listAborted()) });
+  const aborted = omitUndefined({ aborted: orUndefined(deliveries.listAborted()) });
   const added = matcher.added.splice(0);
   const first = position ?? matcher.count - added.length + 1;
   const prepared = await prepareCalls(added, dependencies, (index) => inlineBytesAt(first + index));
   if (end === undefined) {
     const { delivered } = deliveries;
     const lost = orUndefined(running.lostMessages());
-    const postponed = orUndefined(matcher.missing().map(({ id }) => id));
-    const losers = running.waitsForPivot ? orUndefined(running.listLosers()) : undefined;
+    const postponed = orUndefined([...matcher.missing(), ...running.listAbandoned()].map(({ id }) => id));
+    const losers = running.waitsForPivot
+      ? orUndefined([...running.listLosers(), ...running.listDoubted().map(({ id }) => id)])
+      : undefined;
     return {
       suspension: { ...prepared, since, delivered, ...omitUndefined({ lost, postponed, losers }) },
       ...aborted,

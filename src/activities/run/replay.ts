@@ -48,7 +48,7 @@ export async function replay(
     const record = open.get(step) as CallRecord;
     open.delete(step);
     if (!running.open.has(step)) reworded.push(...replaceCalls(running, record));
-    if (!running.open.has(step) || running.end() !== undefined) throw await changed(record);
+    if (!running.open.has(step) || !running.accepts(step)) throw await changed(record);
     const settled = await settledOf(running, record, artifacts);
     if ('problem' in settled)
       throw new CadreError('CodeChanged', `${who} now rejects "${step}". ${settled.problem}`);

@@ -14,6 +14,7 @@ import { durationMs } from '../definition/policy-fields';
 import type { AgentLike } from '../tasks/step';
 import type { ReceiveOptions, RunContext } from './run-context';
 import { Bursts } from './bursts';
+import { RACE_QUESTION, choosesUndo, makeRaceQuestion } from './race-question';
 import { UnreadFailures } from './unread-failures';
 import { RunOutput } from './run-output';
 import { type UnrecordedRead, warnOfRead } from './unrecorded-reads';
@@ -44,6 +45,20 @@ export interface OpenCall {
   readonly settle: (result: Settled) => void;
 }
 
+/** The call of an agent whose output was delivered. */
+interface CompletedCall extends Pick<CallRecord, 'id' | 'agent' | 'undoable'> {
+  readonly promise: Promise<unknown>;
+  readonly value: unknown;
+}
+
+/** The question about the calls that may have lost a race. */
+interface RaceDoubt {
+  /** The id of the question's step. */
+  readonly step: string;
+  readonly calls: readonly string[];
+  answer?: Settled;
+}
+
 export const WAIT_MAXIMUM = 10 * 365 * 24 * 60 * 60 * 1000;
 
 export class TaskFunction {
@@ -53,11 +68,10 @@ export class TaskFunction {
   /** Estimated size of the values that the function may hold, in bytes. */
   bytes = 0;
   private readonly bursts = new Bursts();
-  /** The calls of agents whose outputs were delivered, by id. */
-  private readonly completed = new Map<
-    string,
-    { readonly promise: Promise<unknown>; readonly value: unknown }
-  >();
+  private readonly completed: CompletedCall[] = [];
+  /** Settles when the function has ended. */
+  private result: Promise<unknown> | undefined;
+  private doubt: RaceDoubt | undefined;
   /** The signals of the calls that have failed, by their errors. */
   private readonly signals = new Map<unknown, AbortSignal>();
   private burst = 0;
@@ -91,8 +105,25 @@ export class TaskFunction {
     return this.bursts.unrecordedRead;
   }
 
-  /** Returns how the function has ended, or undefined if it waits for a call. */
+  /** Returns how the function has ended, or undefined if it waits for a call or for the question about its races. */
   end(): Settled | undefined {
+    if (this.doubt === undefined) return this.readOwnEnd();
+    const { answer } = this.doubt;
+    return answer === undefined || 'error' in answer ? answer : this.returned;
+  }
+
+  /** Returns false if the function has ended. After its return, only the question about its races can get a result. */
+  accepts(id: string): boolean {
+    return this.end() === undefined && (this.doubt?.step ?? id) === id;
+  }
+
+  /** Returns the calls that were open at the return, while a person decides about the function's races. */
+  listAbandoned(): OpenCall[] {
+    const { doubt } = this;
+    return doubt === undefined ? [] : [...this.open.values()].filter(({ id }) => id !== doubt.step);
+  }
+
+  private readOwnEnd(): Settled | undefined {
     const { misuse, returned } = this;
     if (misuse !== undefined) return misuse;
     if (returned === undefined) {
@@ -117,19 +148,63 @@ export class TaskFunction {
   }
 
   /**
-   * Returns the completed calls of agents that have lost a race and won none, and whose outputs no code has received.
+   * Returns the completed calls of agents whose outputs have only lost races, and those that a person wants undone.
    * `undelivered`: the calls that have completed, although their promises may be pending.
    */
   listLosers(undelivered: readonly string[] = []): string[] {
     const { bursts } = this;
-    const settled = [...this.completed].filter(
-      ([, { promise, value }]) => bursts.hasOnlyLost(promise) && !bursts.hasRelayed(value),
+    const settled = this.completed.filter(
+      ({ promise, value }) => bursts.hasOnlyLost(promise) && !bursts.hasRelayed(value),
     );
+    const raced = undelivered.length === 0 ? undefined : this.findRaced();
     const pending = undelivered.filter((id) => {
       const call = this.open.get(id);
-      return call?.isAgent && (call.hasLost() || bursts.hasOnlyLost(call.promise));
+      return (
+        call?.isAgent && (call.hasLost() || bursts.hasOnlyLost(call.promise) || raced?.has(call.promise))
+      );
     });
-    return [...settled.map(([id]) => id), ...pending];
+    const { answer, calls = [] } = this.doubt ?? {};
+    const chosen = answer !== undefined && 'value' in answer && choosesUndo(answer.value) ? calls : [];
+    return [...settled.map(({ id }) => id), ...pending, ...chosen];
+  }
+
+  /** Returns the undoable calls whose outputs a handler has received, but which lead only to losers of races. */
+  listDoubted(): CompletedCall[] {
+    const { bursts } = this;
+    const raced = this.findRaced();
+    return this.completed.filter(
+      ({ undoable, promise, value }) =>
+        undoable && raced.has(promise) && !bursts.hasOnlyLost(promise) && !bursts.hasRelayed(value),
+    );
+  }
+
+  private findRaced(): Set<Promise<unknown>> {
+    const open = [...this.open.values()];
+    const pivots = open.filter(({ isPivot }) => isPivot).map(({ promise }) => promise);
+    const goals = this.returned !== undefined && this.result !== undefined ? [this.result] : pivots;
+    return this.bursts.findRaced(
+      goals,
+      open.map(({ promise }) => promise),
+    );
+  }
+
+  /** Asks a person if the function has returned with doubted calls. A recorded question keeps its place in a replay. */
+  private askAboutRaces(): void {
+    if (this.returned === undefined || this.doubt !== undefined) return;
+    const end = this.readOwnEnd();
+    if (end === undefined || 'error' in end) return;
+    const doubted = this.listDoubted();
+    if (doubted.length === 0 && !this.matcher.hasOwnQuestion(RACE_QUESTION)) return;
+    const { id } = this.matcher.askOwnQuestion(RACE_QUESTION, makeRaceQuestion(this.task, doubted));
+    const doubt: RaceDoubt = { step: id, calls: doubted.map((call) => call.id) };
+    this.doubt = doubt;
+    this.open.set(id, {
+      id,
+      burst: this.burst,
+      promise: Promise.resolve(),
+      hasLost: () => false,
+      settle: (answer) => void (doubt.answer = answer),
+    });
   }
 
   /** Returns the names of messages for which only losers of a race wait. */
@@ -145,7 +220,7 @@ export class TaskFunction {
       this.returned = this.bursts.isActive ? settled : { error: this.foreignAwait() };
     };
     return this.runBurst(() => {
-      new Promise((resolve) => resolve(run(this.context))).then(
+      this.result = new Promise((resolve) => resolve(run(this.context))).then(
         (value) => ended({ value }),
         (error: unknown) => ended({ error }),
       );
@@ -161,14 +236,17 @@ export class TaskFunction {
     this.clock = at;
     this.burst += 1;
     const watched = this.unreadFailures.watch(record, result, call?.hasLost);
-    if (call?.isAgent && 'value' in watched)
-      this.completed.set(call.id, { promise: call.promise, ...watched });
+    if (call?.isAgent && 'value' in watched) {
+      const { id, agent, undoable } = record;
+      this.completed.push({ id, agent, ...omitUndefined({ undoable }), promise: call.promise, ...watched });
+    }
     return this.runBurst(() => call?.settle(watched));
   }
 
   private async runBurst(start: () => void): Promise<void> {
     await this.bursts.take(start);
     if (this.unrecordedRead !== undefined) warnOfRead(this.task, this.unrecordedRead);
+    this.askAboutRaces();
   }
 
   private readonly context = {

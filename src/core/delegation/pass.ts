@@ -7,12 +7,13 @@ import type { Stored } from '../values/stored';
 import type { Suspension } from '../task/activity-payloads';
 import type { TaskEvent } from '../event-log/event';
 import type { RunValue } from '../streams/entry';
-import type { AgentStep } from '../task/plan';
+import type { AgentStep, Step } from '../task/plan';
 import { type TaskState, stepState } from '../event-log/state';
 import { failureEvent, suspensionEvent } from '../event-log/step-events';
 import { omitUndefined } from '../values/omit-undefined';
 import { awaitedMessages, callRecord, inputOfCall } from './call-results';
 import { callerState, callsOf, isClosed, isStopped, openCalls } from './call-tree';
+import { listUndoableCalls } from './race-losers';
 import { abortEvents } from './stop-requests';
 import { type CallRecord, type CallerState, RUN_STEP, type TaskMessage } from './types';
 import { type TaskScope, scopeOf } from '../task/task-scope';
@@ -85,8 +86,13 @@ export function passRequest(
 ): PassRequest {
   const open = openCalls(state, step.id);
   const order = new Map(state.calls?.ended.map((id, position) => [id, position]));
+  const undoable = listUndoableCalls(state);
+  const toRecord = (call: Step): CallRecord => ({
+    ...callRecord(state, call, reassigns),
+    ...(undoable.has(call.id) && { undoable: true }),
+  });
   const ended = open
-    .map((call) => callRecord(state, call, reassigns))
+    .map(toRecord)
     .filter(({ result }) => result !== undefined)
     .sort((a, b) => (order.get(a.id) ?? 0) - (order.get(b.id) ?? 0));
   const isSuspended = token !== undefined && stepState(state, step.id).kind === 'suspended';
@@ -105,7 +111,7 @@ export function passRequest(
         ...(step.call && { called: { step: step.id, ...omitUndefined({ untrusted: step.call.untrusted }) } }),
         ...(step.call && omitUndefined({ queue: state.queue?.key, canQueue })),
         ...(callerState(state, step.id) ?? { since: now, delivered: [] }),
-        calls: callsOf(state, step.id).map((call) => callRecord(state, call, reassigns)),
+        calls: callsOf(state, step.id).map(toRecord),
       };
   const position = step.call && state.plan?.steps.length;
   return { now, from, ended, messages: awaitedMessages(state, open), ...omitUndefined({ position }) };

@@ -4,8 +4,10 @@
  * 1. A pass reports the finished losers at the return, because until then the function may still await them.
  * 2. It also reports them while a pivot is open. The pivot leaves their compensations on the stack.
  * 3. A pivot and the calls after it are never undone, so they do not count as losers.
+ * 4. If a handler has received the result of an undoable loser, a person decides. See `activities/run/race-question.ts`.
  */
 import { type TaskState, pivotPassed } from '../event-log/state';
+import { listUnsettled } from '../saga/compensation-stack';
 import type { Suspension } from '../task/activity-payloads';
 import { omitUndefined } from '../values/omit-undefined';
 import { callerState, callersOf } from './call-tree';
@@ -22,6 +24,13 @@ export function givenUpAfter(
     return omitUndefined({ unfinished, losers: isLate ? before.losers : losers });
   const undoable = (losers ?? []).filter((id) => !isLate || before.losers?.includes(id));
   return { unfinished: [...(unfinished ?? []), ...undoable], undoesEarly };
+}
+
+/** Returns the steps with a compensation that has not run, and their callers. */
+export function listUndoableCalls(state: TaskState): Set<string> {
+  return new Set(
+    listUnsettled(state).flatMap(({ step }) => [step, ...callersOf(state, step).map(({ id }) => id)]),
+  );
 }
 
 /** Returns true if the step, or a caller above it, has lost a race of the task's function before the pivot. */

@@ -25,7 +25,7 @@ const FIX_CLOCK =
   '`run` and agents that call others must repeat their calls after a restart. In `run`, use `now()` and `random()` from its context instead of `Date` and `Math.random()`, or get the value from an agent.';
 const FIX_REPLAY = '`run` starts again from its first line after a crash. Move its effects into agents.';
 const FIX_TIMEOUT =
-  'Correct the code that runs after the timeout, or accept its result in `check`. A call that loses a race keeps its effect if it completes before `run` returns.';
+  'Correct the code that runs after the timeout, or accept its result in `check`. A call that loses a race keeps its effect if it has no compensation, or if code uses its result.';
 const ADD_RECONCILE =
   'Add `reconcile` to this call of `once`, so that the next attempt can find out whether the effect happened.';
 

@@ -193,6 +193,21 @@ test('a vote and an approval can lose a race', async () => {
   expect([result, world.log]).toEqual(['won', []]);
 });
 
+test('a person decides about the completed loser in an async function, and the result stays', async () => {
+  const task = await start(async ({ call, receive }) => {
+    await Promise.race([(async () => [await call(book, 'tent')])(), Promise.resolve()]);
+    return Promise.race([receive('go'), receive('other')]);
+  });
+  await stepIs(task, 'book', 'completed');
+  await task.send('go', 'done');
+  await stepIs(task, 'race-losers', 'asking');
+  await task.send('other', 'too late');
+  expect(world.log).toEqual(['tent']);
+  const question = await answer(task, 'race-losers', 'asking', 'undo');
+  expect(question).toMatchObject({ options: ['keep', 'undo'], about: { calls: [{ step: 'book' }] } });
+  expect([await end(task), world.log]).toEqual(['done', ['tent', 'undo tent']]);
+});
+
 describe('`cancel({ step })`', () => {
   const failureOf = (error: CadreError) => error.message;
 
