@@ -40,7 +40,16 @@ export class BrowserResults {
     return content.equals(await this.artifacts.record(name, content));
   }
 
-  /** Gives one run of an approved call to `holder`. Returns false if another holder has it. Runs count from 0. */
+  /** Notes that the call is a write, which only one page may run. The question cannot say so, because its form is fixed. */
+  async markWrite(key: string): Promise<void> {
+    await this.artifacts.record(`${this.folder}/write-${key}`, toRecord(true));
+  }
+
+  async isWrite(key: string): Promise<boolean> {
+    return (await this.artifacts.recall(`${this.folder}/write-${key}`)) !== undefined;
+  }
+
+  /** Gives one run of a write or an approved call to `holder`. Returns false if another holder has it. Runs count from 0. */
   async claimRun(key: string, run: number, holder: string): Promise<boolean> {
     const content = Buffer.from(digest(holder));
     return content.equals(await this.artifacts.record(`${this.folder}/run-${key}-${run}`, content));

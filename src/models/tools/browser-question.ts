@@ -12,12 +12,14 @@ import { ownerOfAction } from '../../storage/owner-folder';
 
 export class BrowserQuestion {
   private readonly calls = new Map<number, AskedCall>();
+  private readonly writes = new Set<string>();
   private results: Promise<Map<string, BrowserResult>> | undefined;
 
   constructor(private readonly context: AgentContext) {}
 
-  add(position: number, call: AskedCall): void {
+  add(position: number, call: AskedCall, isWrite: boolean): void {
     this.calls.set(position, call);
+    if (isWrite) this.writes.add(call.key);
   }
 
   /** Ends the attempt unless all calls have results. Add all calls first. */
@@ -32,6 +34,7 @@ export class BrowserQuestion {
     let results = await Promise.all(calls.map(({ key }) => store.read(key)));
     if (results.includes(undefined)) {
       signal.throwIfAborted();
+      for (const key of this.writes) await store.markWrite(key);
       const { answer } = await ask(makeBrowserQuestion(Math.min(...this.calls.keys()), calls));
       results = await Promise.all(
         calls.map(({ key }, index) => store.write(key, parseAnswer(answer, index, calls.length))),

@@ -3,20 +3,23 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { BrowserResult } from '../../storage/browser-results';
 import { digest } from '../../util/digest';
 import type { Admission } from '../gate/answer-order';
+import { countsAsWrite } from '../gate/writes';
 import type { PlannedCall } from './plan-call';
 import type { ToolRun } from './tool-run';
 import type { BrowserOutput, ToolContext } from './tool-types';
 
 export async function runInBrowser(
   tools: ToolRun,
-  { request, use, requested, position, admission }: PlannedCall & { readonly admission: Admission },
+  { call, request, use, requested, position, admission }: PlannedCall & { readonly admission: Admission },
   output: BrowserOutput,
   { decide }: ToolContext,
 ): Promise<BrowserResult> {
   const key = digest(JSON.stringify([tools.context.idempotencyKey, requested?.place, use.asker]), 32);
   const outputSchema = await output.readSchema();
   const asked = { ...request, ...omitUndefined({ outputSchema }), key };
-  const question = await admission.shareQuestion((shared) => shared.add(position, asked));
+  const question = await admission.shareQuestion((shared) =>
+    shared.add(position, asked, countsAsWrite(call.rights)),
+  );
   tools.throwIfOutOfReach();
   const result = await question.readResult(key);
   if ('refusal' in result) decide({ type: 'toolRefused', rationale: result.refusal });

@@ -1,11 +1,11 @@
 /** Gives a page the approvals that its user answers, and the calls that it runs. */
 import type { TaskHandle } from '../../../assembly/task-handle';
-import type { UiCall } from '../../../core/streams/ui-part';
+import type { UiCall, UiPart } from '../../../core/streams/ui-part';
 import { type AnswerView, type AskedEvent, formatApprovalId } from '../../../core/thread/answer-view';
 import { listBrowserCalls } from '../../../core/thread/browser-calls';
 import type { PageState } from '../transport/protocol';
 import { type Approver, mayApprove, readApproval } from './approvals';
-import { claimApprovedCall, settleBrowserCalls } from './browser-calls';
+import { claimCall, isBrowserWrite, settleBrowserCalls } from './browser-calls';
 import type { MessageWriter } from './message-writer';
 
 interface Recipient {
@@ -14,6 +14,8 @@ interface Recipient {
   readonly page: PageState | undefined;
   readonly readOnly: boolean;
   readonly isRead: boolean;
+  /** A page that resumes its stream has lost its answer, and may have run a call before. */
+  readonly start: 'new' | 'resume' | readonly UiPart[];
 }
 
 /** Returns true if the question is open, and now waits for this page. */
@@ -34,7 +36,7 @@ export async function askPage(
 }
 
 async function sendBrowserCalls(
-  { turn, approver, page, isRead }: Recipient,
+  { turn, approver, page, isRead, start }: Recipient,
   question: AskedEvent,
   view: AnswerView,
   writer: MessageWriter,
@@ -44,17 +46,23 @@ async function sendBrowserCalls(
   const [first] = calls;
   if (first === undefined) return false;
   const approval = view.findApproval(question.step, first);
-  if (approval === undefined || listBrowserCalls(question).length > 1) {
+  const isAlone = listBrowserCalls(question).length === 1;
+  if (!isAlone || (approval === undefined && !(await isBrowserWrite(turn, question)))) {
     for (const call of calls) writer.run(call);
     return true;
   }
   if (writer.isRunning(first)) return true;
-  const approves = approver !== undefined && mayApprove(approver, approval.about);
-  const claim = await claimApprovedCall(turn, question, {
+  const approves = approver !== undefined && (approval === undefined || mayApprove(approver, approval.about));
+  const responses: ReadonlyMap<unknown, boolean> = approves ? writer.responses : new Map();
+  const expectsCall =
+    approval === undefined
+      ? start !== 'resume' && writer.isUnsent(first)
+      : responses.get(formatApprovalId(approval)) === true;
+  const claim = await claimCall(turn, question, {
     id: page?.id,
     isRead,
-    approvalId: formatApprovalId(approval),
-    responses: approves ? writer.responses : new Map(),
+    expectsCall,
+    responses,
   });
   if (claim.kind === 'granted') writer.run(first);
   else if (claim.kind === 'taken' && approves) writer.askAgain(first, claim.approvalId);

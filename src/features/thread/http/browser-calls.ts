@@ -3,7 +3,7 @@
  *
  * 1. Each result is stored first, and the first one counts. A call with a result is not open any more.
  * 2. Whoever finds that all calls of a question have results answers it. So a reload completes an interrupted request.
- * 3. Each approval permits one run, which one page claims. Any other page needs a new approval.
+ * 3. A write or an approved call has one run, which one page claims. Each further run needs a new approval.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -34,14 +34,14 @@ interface OpenQuestion extends Asked {
   readonly results: BrowserResults;
 }
 
-/** A page that wants to run an approved call. */
+/** A page that wants to run a write or an approved call. */
 export interface Claimant {
   /** Absent if its transport sends none. */
   readonly id: string | undefined;
   /** True if the page may repeat its claim of a further run, but may neither approve nor refuse one. */
   readonly isRead?: boolean;
-  /** The id of the call's first approval. */
-  readonly approvalId: string;
+  /** True if the page has asked for the first run, with its approval or its message, and has not got the call. */
+  readonly expectsCall: boolean;
   /** The user's responses on which the page has not acted yet, by the id of the approval. */
   readonly responses: ReadonlyMap<unknown, boolean>;
 }
@@ -49,7 +49,7 @@ export interface Claimant {
 export type RunClaim =
   { readonly kind: 'granted' | 'closed' } | { readonly kind: 'taken'; readonly approvalId: string };
 
-/** Time in ms for which other pages leave the first run to the page that has approved it. */
+/** Time in ms for which other pages leave the first run to the page that expects it. */
 const HEAD_START = 1000;
 const OUTCOME_UNKNOWN =
   'A page received this call and has not reported a result, so the tool may have run. The user chose not to run it again.';
@@ -60,13 +60,20 @@ export async function settleBrowserCalls(turn: Turn, asked: Asked): Promise<Brow
   return question === undefined ? [] : (await closeIfComplete(turn, question, undefined)).map(toBrowserCall);
 }
 
-/** Claims a run of an approved call, which is alone in its question. Ends the call if the user has refused another run. */
-export async function claimApprovedCall(turn: Turn, asked: Asked, page: Claimant): Promise<RunClaim> {
+/** Returns true if the question is about a write. A write is alone in its question. */
+export async function isBrowserWrite(turn: Turn, asked: Asked): Promise<boolean> {
+  const [question] = await listQuestions(turn, asked);
+  const key = question?.calls[0]?.key;
+  return question !== undefined && key !== undefined && question.results.isWrite(key);
+}
+
+/** Claims a run of a call that is alone in its question. Ends the call if the user has refused another run. */
+export async function claimCall(turn: Turn, asked: Asked, page: Claimant): Promise<RunClaim> {
   const [question] = await listQuestions(turn, asked);
   const key = question?.calls[0]?.key;
   if (question === undefined || key === undefined) return { kind: 'closed' };
   const { results } = question;
-  const nameApproval = (run: number): string => (run === 0 ? page.approvalId : nameRepeatApproval(run, key));
+  const nameApproval = (run: number): string => nameRepeatApproval(run, key);
   const count = await results.countRuns(key);
   const hasResponse = (run: number): boolean =>
     page.isRead
@@ -74,7 +81,7 @@ export async function claimApprovedCall(turn: Turn, asked: Asked, page: Claimant
       : page.responses.has(nameApproval(run));
   let run = count;
   while (run > 0 && !hasResponse(run)) run -= 1;
-  const isApproved = page.responses.get(nameApproval(run)) === true;
+  const isApproved = run === 0 ? page.expectsCall : page.responses.get(nameApproval(run)) === true;
   if (count === 0 && !isApproved) await delay(HEAD_START);
   // A page that still shows its response has not got the call, so it may repeat its claim after a lost response.
   const holder = (isApproved ? page.id : undefined) ?? randomUUID();

@@ -188,6 +188,11 @@ export class MessageWriter {
     return shown?.runsInBrowser === true && shown.state === 'input-available';
   }
 
+  /** Returns true if the page has neither got this call to run, nor been asked about it. */
+  isUnsent(call: UiCall): boolean {
+    return (this.findShown(call).shown?.state ?? 'input-streaming') === 'input-streaming';
+  }
+
   /** Lets the page run an open call of a browser tool. */
   run(call: UiCall): void {
     const shown = this.focus(call, false);

@@ -77,7 +77,7 @@ function open(make: MakeTransport, host: (request: Request) => Promise<Response>
 
 async function respond(chat: BrowserChat, approved = true): Promise<void> {
   await chat.addToolApprovalResponse({ id: chat.approvalId, approved });
-  await until(() => chat.status === 'ready' && !chat.shown.includes('order approval-responded'));
+  await until(() => chat.status === 'ready' && !chat.shown.join().includes('approval-responded'));
 }
 
 async function readEnd(chat: BrowserChat): Promise<string> {
@@ -100,6 +100,17 @@ describe.each(TRANSPORTS)('%s', (_name, make) => {
     await runs[1]?.('sent');
     const winner = asked.find(({ approvalId }) => approvalId === '') as BrowserChat;
     expect(await readEnd(winner)).toMatch(/^order output-available\|[^|]*sent/);
+  });
+
+  test('a write runs in one page, and in another one only after an approval', async () => {
+    const [first, second] = [open(make), open(make)];
+    await first.sendMessage({ text: 'fill' });
+    await second.resumeStream();
+    expect([runs.length, first.approvalId, second.shown]).toEqual([1, '', ['fill approval-requested']]);
+    await respond(second);
+    expect(runs).toHaveLength(2);
+    await runs[1]?.('sent');
+    expect(await readEnd(second)).toMatch(/^fill output-available\|[^|]*sent/);
   });
 
   test('an output of 5 MB becomes the error of the tool', async () => {
@@ -126,6 +137,29 @@ test('a lost response needs no new approval, but a resumed stream does, and a re
   await respond(chat, false);
   expect(await readEnd(chat)).toMatch(/^order output-error.*may have run/s);
   expect(runs).toHaveLength(1);
+});
+
+test('a write needs no approval after a lost response, but it does after a resumed stream', async () => {
+  let requests = 0;
+  const chat = open(chatTransport, async (request) => {
+    const response = await handler(request);
+    if (++requests !== 1) return response;
+    await response.text();
+    throw new TypeError('Lost');
+  });
+  await chat.sendMessage({ text: 'fill' });
+  expect([runs.length, chat.approvalId]).toEqual([1, '']);
+  chat.messages = chat.messages.slice(0, 1);
+  await chat.resumeStream();
+  await respond(chat, false);
+  expect(await readEnd(chat)).toMatch(/^fill output-error.*may have run/s);
+  expect(runs).toHaveLength(1);
+});
+
+test('a read runs in each page', async () => {
+  await open(chatTransport).sendMessage({ text: 'shoot' });
+  await open(chatTransport).resumeStream();
+  expect(runs).toHaveLength(2);
 });
 
 test('a user cannot repeat a call that an operator has approved, and ends it with a message', async () => {
