@@ -52,6 +52,7 @@ import { accountActivities } from '../activities/budget/account-activities';
 import { ClosedAccounts } from '../storage/closed-accounts';
 import { makeJobAccess } from '../features/job/worker/job-access';
 import type { NoteStore } from '../activities/attempt/attempt-note';
+import { repeatUndo } from '../client/saga/repeat-undo';
 import { TemporalBoards } from '../client/board/temporal-boards';
 
 const PASS_ATTEMPTS = 6;
@@ -90,6 +91,7 @@ export function assembleActivities(
     cache,
     notes,
     boards: new TemporalBoards(options.client, options.stopping),
+    repeatUndo: (execution, late) => repeatUndo(options.client, cadre, execution, late),
     jobs: makeJobAccess({ temporal: options.client, cadre, agents: team.agents }),
   });
   const own = ownActivities(options.activities, activities);

@@ -16,7 +16,7 @@ import type { AnyAgent } from '../define-agent';
 import type { Memory } from '../crdt/memory';
 import { StoreRetries } from './store-retries';
 import { writeResults } from './unwritten-results';
-import { actionUndone } from '../saga/once';
+import { actionUndone, isLateEffect } from '../saga/once';
 import type { EffectLedger } from '../../storage/ledger/effect-ledger';
 import { observeAttempt } from '../telemetry/observe-attempt';
 import type { AttemptScope } from './scope';
@@ -27,6 +27,8 @@ import { isModelAgent, recordsAllWork } from '../definition/model-agent-mark';
 import type { Task } from '../tasks/define-task';
 import type { JobAccess } from '../job-access';
 import { type NoteStore, openAttemptNote } from './attempt-note';
+import { SUSPENDED } from '../delegation/agent-calls';
+import { type RepeatUndo, undoLateAttempt } from './undo-late-attempt';
 import type { Boards } from '../board/find-board';
 
 /** Time in ms after which a voter reports an outage, well before the default time limit of its vote. */
@@ -68,6 +70,8 @@ export interface AgentDependencies extends AgentStores {
   readonly jobs?: JobAccess | undefined;
   /** @internal Absent: only the steps of rows and local runs have a board. */
   readonly boards?: Boards | undefined;
+  /** @internal Absent: an attempt that returns after its undo only logs a warning. */
+  readonly repeatUndo?: RepeatUndo | undefined;
   /** @internal Absent: all attempts keep their heartbeat timeout if the worker dies. */
   readonly notes?: NoteStore | undefined;
   /** Maximum lifetime of the worker in ms, including its grace. Absent: no limit. */
@@ -131,11 +135,32 @@ async function runAttempt<Output, Result>(
     storeRetries.mayLeave = () =>
       !storeGate.isOpen && (!hasStarted || isModelAgent(agent) || attempt.records.isUsed);
   const isUndoable = agent.compensate !== undefined || start.undoable === true;
+  const undoAgain = async (returned?: { readonly output: Output }): Promise<void> => {
+    if (!isUndoable || envelope.kind !== 'act') return;
+    const late = {
+      step: envelope.step,
+      agent: name,
+      action: actionKey(envelope),
+      ...(returned && { returned }),
+    };
+    const { artifacts } = attempt.context;
+    await undoLateAttempt(scope, late, {
+      artifacts,
+      ledger: dependencies.ledger,
+      repeatUndo: dependencies.repeatUndo,
+    });
+  };
   const act = async (): Promise<Output> => {
-    const output = await attempt.records.waitForCalls(work.act(attempt, onStart));
+    let output: Output;
+    try {
+      output = await attempt.records.waitForCalls(work.act(attempt, onStart));
+    } catch (error) {
+      if (isLateEffect(error)) await undoAgain();
+      throw error;
+    }
     // The task does not wait for an attempt that has timed out or was cancelled, and may have undone its step.
-    const isLate = isUndoable && envelope.kind === 'act' && (scope.signal.aborted || attempt.timeLeft <= 0);
-    if (isLate) await warnIfUndone(scope, actionKey(envelope), dependencies.ledger);
+    if (scope.signal.aborted || attempt.timeLeft <= 0)
+      await undoAgain(output === SUSPENDED ? undefined : { output });
     return output;
   };
   const actAndStore = async (): Promise<Result> => {
@@ -254,23 +279,7 @@ async function checkTombstone(envelope: Envelope, undoable: boolean, ledger: Eff
   if (undoable && (await ledger.isTombstoned(action))) throw actionUndone(action);
 }
 
-/** Logs a warning if the action has a tombstone. Never rejects. */
-async function warnIfUndone({ log }: AttemptScope, action: string, ledger: EffectLedger): Promise<void> {
-  try {
-    if (!(await ledger.isTombstoned(action))) return;
-    log.warn(
-      'An attempt returned after its step was undone, so its effect may remain. Look for the effect by its idempotency key',
-      { idempotencyKey: action },
-    );
-  } catch (error) {
-    log.warn('An attempt returned late, and the ledger could not tell whether its step was undone', {
-      idempotencyKey: action,
-      error,
-    });
-  }
-}
-
 /** Returns the idempotency key of the step's `act`, also for its compensation. */
 export function actionKey(envelope: Envelope): string {
-  return idempotencyKey({ ...envelope, kind: 'act' });
+  return envelope.action ?? idempotencyKey({ ...envelope, kind: 'act' });
 }

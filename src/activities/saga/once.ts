@@ -12,8 +12,8 @@
  * 7. An outcome has the changes that the effect has made to knowledge. Reading it makes them again.
  */
 import { randomUUID } from 'node:crypto';
-import { CadreError } from '../../core/errors/failures';
-import { assertNever } from '../../core/values/json';
+import { CadreError, isCadreError } from '../../core/errors/failures';
+import { assertNever, valueAt } from '../../core/values/json';
 import type { RecordedEffect } from '../../core/attempt/recorded';
 import { INLINE_MAXIMUM_BYTES, type Stored } from '../../core/values/stored';
 import type { ArtifactStore } from '../../storage/artifact-store';
@@ -279,7 +279,7 @@ class EffectRun<Result> {
       log.warn('An effect finished after its action was undone, and may still be in place', {
         ...this.effect,
       });
-      throw actionUndone(this.effect.action);
+      throw actionUndone(this.effect.action, { lateEffect: this.effect.name });
     }
     onSettled?.();
     return load(artifacts, outcome as Stored<Result>);
@@ -297,6 +297,17 @@ class EffectRun<Result> {
 }
 
 /** Returns the error of an attempt whose action was undone. `action`: its idempotency key. */
-export function actionUndone(action: string): CadreError {
-  return new CadreError('ActionUndone', `The action ${action} was undone before this attempt ended`);
+export function actionUndone(action: string, details?: { readonly lateEffect: string }): CadreError {
+  return new CadreError('ActionUndone', `The action ${action} was undone before this attempt ended`, {
+    ...(details && { details }),
+  });
+}
+
+/** Returns true for the error of an effect that has finished after its action was undone. */
+export function isLateEffect(error: unknown): boolean {
+  return (
+    isCadreError(error) &&
+    error.type === 'ActionUndone' &&
+    valueAt(error.details, ['lateEffect']) !== undefined
+  );
 }

@@ -29,6 +29,8 @@ export interface Envelope extends TaskScope {
   readonly hasTenantKnowledge?: true;
   /** @internal Present for the undo of failed work, after which the task continues. */
   readonly early?: true;
+  /** @internal Present for a repeated undo, which has its own root: the idempotency key of the action that it undoes. */
+  readonly action?: string;
 }
 
 /** Returns true if an activity's first argument is an envelope that this build can read. */

@@ -174,6 +174,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly cancellation?: 'requested' | 'timeLimit';
   /** Present if this execution undoes a task that had completed. It completes when the steps are undone. */
   readonly takenBack?: true;
+  /** @internal Present with `takenBack` if only one action is undone, for the second time: its idempotency key. */
+  readonly repeatsUndoOf?: string;
   /** Number of times that a step got new idempotency keys after an undo, by step id. */
   readonly reruns?: Readonly<Record<string, number>>;
   /** Present if the task continues a row of a batch. */

@@ -23,9 +23,11 @@ export function undoesResumedTurn({ root, stack = [], compensations = [] }: Task
 
 /** Reports the end of an undo, or its start. Does nothing unless the task belongs to a turn. */
 export async function notifyThread(
-  { root, compensations = [], savesUndone }: TaskState,
+  { root, compensations = [], savesUndone, repeatsUndoOf }: TaskState,
   isStart = false,
 ): Promise<void> {
+  // The thread already knows the first undo of that step, and the rest of the turn stays as it is.
+  if (repeatsUndoOf !== undefined) return;
   const [turn = ''] = root.split('/');
   if (!isTurn(turn) || (isStart && !patched('announce-undo'))) return;
   await reportUndo({ turn, compensations, savesUndone, isStart });

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { BATCH_WORKFLOW, forkId, taskQueue } from '../../../core/naming/names';
+import { BATCH_WORKFLOW, forkId, repeatedUndoId, taskQueue } from '../../../core/naming/names';
 import { type Run, listRuns } from '../../../client/workflow-runs';
 
 /** A server answers about 10 searches per second, so one search has up to this many conditions. */
@@ -8,9 +8,9 @@ const CONDITIONS_MAXIMUM = 32;
 /** Number of resumes and of forks whose ids a search names. The earlier ones of a chain may have expired. */
 const CHAIN_LENGTH = 4;
 
-/** Returns the id without the endings of rows, resumes and forks. */
+/** Returns the id without the endings of rows, resumes, forks and repeated undos. */
 export function baseId(id: string): string {
-  return id.replace(/(?:\.row-\d+|\.resume|\.fork-\d+)+$/, '');
+  return id.replace(/(?:\.row-\d+|\.resume|\.fork-\d+|\.undo-again-\d+)+$/, '');
 }
 
 interface Search {
@@ -50,7 +50,7 @@ export class Catalog {
     if (this.whole || baseId(id) !== id) return this.relatives(id);
     const numbers = Array.from({ length: CHAIN_LENGTH }, (_, index) => index + 1);
     const chains = numbers.flatMap((number) => [id + '.resume'.repeat(number), forkId(id, number)]);
-    const runs = await this.searchIds([id, ...chains]);
+    const runs = await this.searchIds([id, ...chains, repeatedUndoId(id, 1)]);
     // Any number of resumes may have expired with the task, and a later one may still have its history.
     if (runs.length === 0 && !hasCompleted) return this.relatives(id);
     const isAlone = runs.every((run) => run.id === id && run.type !== BATCH_WORKFLOW);

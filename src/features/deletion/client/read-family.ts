@@ -7,6 +7,7 @@ import {
   BATCH_WORKFLOW,
   SERVICE_WORKFLOWS,
   THREAD_WORKFLOW,
+  isRepeatedUndoOf,
   resumeId,
   taskQueue,
   MAP_WORKFLOW,
@@ -38,7 +39,7 @@ export interface UnfinishedRun extends Run {
 
 export interface Family {
   readonly id: string;
-  /** The runs of `id`, then those of `id.resume`, and so on. */
+  /** The runs of `id` and of its repeated undos, then those of `id.resume`, and so on. */
   readonly generations: Run[][];
   /** The id that the next resume would have. */
   nextResume: string;
@@ -106,12 +107,33 @@ export async function readFamily(
     }
     family.generations.push(read);
   }
+  await addRepeatedUndos(client, cadre, family, listed, mayStop);
   if (cutOff !== undefined && !mayStop)
     throw refusal(
       `${cutOff.id} was terminated and has steps to undo or a key to release. Run \`cadre saga resume ${cutOff.id}\` first`,
     );
   if (cutOff !== undefined) family.unfinished.push(cutOff);
   return family;
+}
+
+/** Throws DeletionRefused for one that has not ended, unless `mayStop`. */
+async function addRepeatedUndos(
+  client: Client,
+  cadre: string,
+  family: Family,
+  listed: readonly Run[],
+  mayStop: boolean,
+): Promise<void> {
+  for (const { id } of listed.filter((run) => isRepeatedUndoOf(run.id, family.id))) {
+    const run = await describeRun(client, id);
+    if (run === undefined) continue;
+    const isOpen = run.endedAt === undefined;
+    if (isOpen && !mayStop) throw refusal(`${id} has not ended`);
+    const found = await addRun(client, cadre, family, run, isOpen).catch(unlessNotFound);
+    if (found === undefined) continue;
+    family.generations[0]?.push(run);
+    if (isOpen) family.unfinished.push({ ...run, state: found.state });
+  }
 }
 
 async function addRun(

@@ -252,10 +252,8 @@ class Survey {
     const batch = parseRowId(id)?.batch;
     if (latest !== undefined && SERVICE_WORKFLOWS.includes(latest.type))
       throw refusal(`${id} is a workflow of type ${latest.type}, not a task or batch`);
-    if (id.endsWith('.resume'))
-      throw refusal(
-        `${id} shares its data with the task that it resumes. Delete ${id.replace(/(\.resume)+$/, '')}`,
-      );
+    if (originalId(id) !== id)
+      throw refusal(`${id} shares its data with the task that it resumes. Delete ${originalId(id)}`);
     if (isOfThread(id)) {
       if (latest === undefined || (await isInThread(this.client.artifacts, id)))
         throw refusal(`${id} is a ${isTurn(id) ? 'turn' : 'job'}. Delete its thread`);
