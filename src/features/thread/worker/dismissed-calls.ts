@@ -108,10 +108,11 @@ export class DismissedCalls {
   }
 
   private async readBrowserCall({ key }: AskedCall, call: UiCall): Promise<ToolOutcome> {
-    const result = await new BrowserResults(this.artifacts, ownerOfRoot(this.task.root)).read(key);
+    const results = new BrowserResults(this.artifacts, ownerOfRoot(this.task.root));
+    const result = await results.read(key);
     if (result !== undefined) return 'refusal' in result ? { error: result.refusal } : result;
-    // A page may be running a call that its user has approved.
-    return call.approval ? UNFINISHED : refuse(call);
+    // A page may be running a call that its user has approved, or a write that it has claimed.
+    return call.approval || (await results.countRuns(key)) > 0 ? UNFINISHED : refuse(call);
   }
 }
 
