@@ -19,7 +19,7 @@ export async function listUsedTools(
     const journal = new CallJournal(openCallStore(store), action, agent);
     await journal.open();
     for (const entry of journal.begun) {
-      if (entry.kind !== 'tool' || used.has(entry.name)) continue;
+      if (entry.kind !== 'tool' || entry.use?.decided?.effect === 'read' || used.has(entry.name)) continue;
       const outcome = await readOutcome(journal, entry);
       // A reused result is that of a replaced agent's call, which did run.
       if (outcome.kind === 'reused' || mayHaveEffect(outcome)) used.add(entry.name);

@@ -34,6 +34,13 @@ const tools = {
     run: (given: { note: string }) => Promise.reject(new Error(`no receipt after ${pay(given)}`)),
   },
   look: { description: 'Reads', input, trusted: true, effect: 'read' as const, run: pay },
+  query: {
+    description: 'Reads or pays',
+    input,
+    trusted: true,
+    effect: ({ note }: { note: string }) => (note === 'read' ? ('read' as const) : ('write' as const)),
+    run: pay,
+  },
   refund: { ...common, input: input.extend({ id: z.string().default(randomUUID) }), run: pay },
 };
 const clerk = modelAgent({ ...chat, name: 'clerk', instructions: 'clerk', input, tools });
@@ -130,6 +137,11 @@ test('a fork asks before it repeats a write that paid and then threw', async () 
   const answers = [use('post', 'a'), use('payer', 'b')];
   const asked = [expect.stringMatching(/tool post .* may repeat a call of the original task/)];
   expect(await playFork(answers, answers)).toMatchObject({ paid: [], asked });
+});
+
+test('a call that its tool has declared a read does not make a write of that tool ask', async () => {
+  const fork = await playFork([use('query', 'read'), use('payer', 'b')], [use('query', 'a')]);
+  expect(fork).toMatchObject({ paid: ['a'], asked: [] });
 });
 
 test('an approved call runs, and calls of other agents do not ask', async () => {
