@@ -20,7 +20,7 @@ import { formatWorkReport } from '../core/task/step-notes';
 import { Replacements } from './replacements';
 import { duration } from './units';
 import { formatUsage } from './usage';
-import { someOf, formatRepeat, formatWait } from '../core/delegation/call-format';
+import { someOf, formatOpenOriginal, formatRepeat, formatWait } from '../core/delegation/call-format';
 import { MESSAGES_MAXIMUM } from '../core/delegation/waits';
 import { displayAgent, displayMessage, displayStep } from '../core/naming/display-names';
 import { explainTimeout } from './explain-timeout';
@@ -56,6 +56,7 @@ export class EventFormatter {
   private readonly votes = new Set<string>();
   /** The steps of the original task that the calls of a fork may repeat, by call. */
   private readonly repeats = new Map<string, string>();
+  private isOriginalOpen = false;
   private readonly replacements = new Replacements();
 
   /** `every`: describe each event, not only progress. */
@@ -72,6 +73,7 @@ export class EventFormatter {
     this.replacements.add(event);
     if (event.type === 'voteDecided') this.votes.add(event.step);
     if (event.type === 'decisionsRecorded') this.decisions.set(event.step, event.decisions);
+    if (event.type === 'taskResumed') this.isOriginalOpen = event.snapshot.isOriginalOpen === true;
     if (event.type === 'taskResumed')
       for (const { step, key } of event.snapshot.standingEffects ?? [])
         if (key === undefined) this.repeats.set(step, step);
@@ -163,7 +165,7 @@ export class EventFormatter {
       case 'approvalRequested':
         return this.paint(
           'yellow',
-          `asks for approval of its input ${shortHash(event.hash)}${formatRepeat(this.repeats.get(event.step))}${formatChoice(ANSWERS)}`,
+          `asks for approval of its input ${shortHash(event.hash)}${formatRepeat(this.repeats.get(event.step))}${formatOpenOriginal(this.isOriginalOpen)}${formatChoice(ANSWERS)}`,
         );
       case 'approvalAnswered':
         return `${event.answer === 'yes' ? 'approved' : 'refused'}${byText(event.by)}${noteText(event.note)}`;

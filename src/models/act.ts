@@ -25,7 +25,7 @@ import { runPrepare } from './prepare';
 import { buildMessage, buildPrompt, toMessages } from './prompts/prompt';
 import { PromptFunctions } from './prompts/prompt-functions';
 import { Turn } from './thread/turn';
-import { listUsedTools } from './tools/forked-writes';
+import { openForkedWrites } from './tools/forked-writes';
 import { isOutputTrusted } from './tools/output-trust';
 import { ToolRun } from './tools/tool-run';
 import { DelegateEnding, findNoWrites, reportWork } from './delegation/report-work';
@@ -75,10 +75,7 @@ export async function openAgent<Input, Output>(
   tools.history = await openHistory(setup, agentTools);
   const { settings, ...loop } = agentTools.loop;
   tools.findRights = loop.rights;
-  if (attempt.restarted !== undefined) {
-    const used = await listUsedTools(context.artifacts, attempt.restarted);
-    tools.usedBeforeFork = used.filter((tool) => !tools.memoryTools.includes(tool));
-  }
+  tools.fork = await openForkedWrites(setup, (tool) => loop.toolSteps?.has(tool) === true);
   const isLimitUnset = (prepared.maxSteps ?? definition.maxSteps) === undefined;
   const followsStepCount = isLimitUnset && 'agent' in definition;
   const hasDefaultSteps = isLimitUnset && !followsStepCount;

@@ -79,7 +79,8 @@ async function run(id: string, session: Session, { flags, overrides, output, sig
   output.line(`  forks   ${forked.of}, after event ${forked.number}`);
   writeTask(task, link, output);
   for (const line of sharedLines(forked, repeatEffects)) output.line(line);
-  const of = { fork: { of: forked.of, number: forked.number, shared: forked.shared } };
+  const { number, shared, isOriginalOpen } = forked;
+  const of = { fork: { of: forked.of, number, shared, isOriginalOpen } };
   const code = await follow(task, flags, link, output, signal);
   if (code !== undefined) return code;
   const webUi = link === undefined ? {} : { webUi: link };
@@ -117,6 +118,8 @@ function sharedLines(forked: Forked, repeatEffects: boolean): string[] {
       `  ! ${someOf(guarded.map(displayStep))} may have had an effect in ${of}: the fork asks for approval before a repeat`,
     );
   }
+  if (forked.isOriginalOpen)
+    lines.push(`  ! ${of} may still make the same writes: the fork asks for approval before each write`);
   if (repeatEffects && begunBefore.length > 0) {
     lines.push(
       `  ! ${begunBefore.join(', ')} had started in ${of} and may have had an effect: the fork repeats ${begunBefore.length === 1 ? 'it' : 'them'} with another idempotency key`,

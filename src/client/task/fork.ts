@@ -25,7 +25,7 @@ import type { TaskLog } from '../event-log/task-log';
 import { withLaterLosers } from '../../core/delegation/race-losers';
 import { latestState, undoneSince } from '../saga/undone';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { hasStandingEffect, isKeptByFork } from '../../core/event-log/standing-effects';
+import { hasStandingEffect, isKeptByFork, mayStillWrite } from '../../core/event-log/standing-effects';
 import type { Step } from '../../core/task/plan';
 import { type TaskScope, fairnessOf } from '../../core/task/task-scope';
 import { listEffects } from './effects';
@@ -48,7 +48,10 @@ export interface ForkOptions {
 
 /** Result of starting a fork. */
 export interface Forked
-  extends Pick<Fork, 'shared' | 'sharedEffects' | 'begunBefore' | 'guarded' | 'undone' | 'added'> {
+  extends Pick<
+    Fork,
+    'shared' | 'sharedEffects' | 'begunBefore' | 'guarded' | 'isOriginalOpen' | 'undone' | 'added'
+  > {
   readonly id: string;
   /** Id of the original task. `number` is the number of the last event that both tasks share. */
   readonly of: string;
@@ -56,7 +59,7 @@ export interface Forked
 }
 
 /** Steps that a fork would reuse and run. */
-export interface ForkPreview extends Pick<Fork, 'shared' | 'sharedEffects' | 'undone'> {
+export interface ForkPreview extends Pick<Fork, 'shared' | 'sharedEffects' | 'isOriginalOpen' | 'undone'> {
   /** All steps that are not reused. */
   readonly runs: readonly string[];
   /** Steps in `runs` that the original has started, also after the fork's event, and whose effects it has not undone. */
@@ -111,7 +114,7 @@ export async function forkTask(
   const { beforeUndoing } = past;
   const [latest, undoneLater] = await Promise.all([latestState(client, log), undoneSince(client, log)]);
   if (planless && !repeatEffects) await refuseRepeatsWithoutPlan(log, latest, undoneLater);
-  const point = { undone: undoneLater, beforeUndoing, latest, repeatEffects };
+  const point = { undone: undoneLater, beforeUndoing, latest, isOpen: mayStillWrite(latest), repeatEffects };
   const fork = planless ? NOTHING_SHARED : forkOf(withLaterLosers(state, latest), overrides, now, point);
   const origin = { kind: 'forked', workflowId: id, runId, number } as const;
   const startOf = (root: string): unknown =>
@@ -125,8 +128,8 @@ export async function forkTask(
   const goal = oneLine(fork.snapshot.goal || state.goal, GOAL_MAXIMUM_LENGTH);
   const memo = { goal, [FORK_MEMO]: { id, runId, number } };
   const forked = await startFork(client, cadre, { id, type, number, memo, startOf, scope: state });
-  const { shared, sharedEffects, begunBefore, guarded, undone, added } = fork;
-  return { id: forked, of: id, number, shared, sharedEffects, begunBefore, guarded, undone, added };
+  const { snapshot: _snapshot, ...summary } = fork;
+  return { id: forked, of: id, number, ...summary };
 }
 
 /** A fork without a plan starts from the task's input, so it cannot know which of its steps repeat an effect. */
@@ -142,13 +145,14 @@ async function refuseRepeatsWithoutPlan(
   const repeated = latest.plan?.steps.find(
     (step) => hasStandingEffect(latest, step, undone) || hasWriteTools(step),
   );
-  if (repeated === undefined) return;
+  if (repeated === undefined && !mayStillWrite(latest)) return;
+  const effect = repeated ? `the effect of its step "${repeated.id}"` : 'an effect that it may still have';
   let first = 'a later event';
   for await (const { type, number } of log.events())
     if (type === 'planned') first = `event ${number} or later`;
   throw new CadreError(
     'ForkRefused',
-    `${log.id} has no plan at that event, so the fork could repeat the effect of its step "${repeated.id}" without asking. Fork at ${first}, or allow that with \`repeatEffects\` (--repeat-effects)`,
+    `${log.id} has no plan at that event, so the fork could repeat ${effect} without asking. Fork at ${first}, or allow that with \`repeatEffects\` (--repeat-effects)`,
   );
 }
 
@@ -163,8 +167,9 @@ export async function previewFork(
     undoneSince(client, log),
     latestState(client, log),
   ]);
-  const fork = forkOf(withLaterLosers(state, latest), {}, Date.now(), { undone, beforeUndoing });
-  const { shared, sharedEffects } = fork;
+  const point = { undone, beforeUndoing, latest, isOpen: mayStillWrite(latest) };
+  const fork = forkOf(withLaterLosers(state, latest), {}, Date.now(), point);
+  const { shared, sharedEffects, isOriginalOpen } = fork;
   const isKept = (id: string): boolean => isKeptByFork(fork.snapshot, id);
   const runs = (state.plan?.steps ?? []).map(({ id }) => id).filter((id) => !isKept(id));
   const effects = await listEffects(latest, artifacts);
@@ -175,7 +180,7 @@ export async function previewFork(
   const repeated = (latest.plan?.steps ?? [])
     .filter((step) => !isKept(step.id) && mayRepeat(step))
     .map(({ id }) => id);
-  return { shared, sharedEffects, undone: fork.undone, runs, repeated };
+  return { shared, sharedEffects, isOriginalOpen, undone: fork.undone, runs, repeated };
 }
 
 /**
@@ -223,6 +228,7 @@ const NOTHING_SHARED: Fork = {
   sharedEffects: [],
   begunBefore: [],
   guarded: [],
+  isOriginalOpen: false,
   undone: [],
   added: [],
 };

@@ -33,6 +33,11 @@ export function formatRepeat(earlier: string | undefined): string {
   return earlier === undefined ? '' : `, because it may repeat the earlier call ${displayStep(earlier)}`;
 }
 
+/** Returns the end of an approval's text in the fork of an open task. */
+export function formatOpenOriginal(isOriginalOpen: boolean | undefined): string {
+  return isOriginalOpen ? '. The original task may still run it too' : '';
+}
+
 /** Names the work that a compensation undoes: its step, and its agent if that was replaced. */
 export function formatUndoneWork(state: TaskState, entry: StackEntry): string {
   return formatWork(entry.step, isOfEarlierAgent(state, entry) ? entry.agent : undefined);

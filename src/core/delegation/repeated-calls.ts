@@ -8,6 +8,7 @@ import { hasStandingEffect } from '../event-log/standing-effects';
 import {
   type StandingEffect,
   type TaskState,
+  actorOf,
   agentOf,
   assignmentOf,
   planStep,
@@ -33,7 +34,21 @@ export function listUnmatchedCalls(state: TaskState, added: readonly Step[] = []
 
 /** Returns the new calls of the step `by`, with an approval on each one that may repeat an earlier call. */
 export function guardRepeatedCalls(state: TaskState, by: string, added: readonly Step[]): readonly Step[] {
-  return guardReplacement(state, by, guardStandingEffects(state, guardFork(state, by, added)));
+  const guarded = guardReplacement(state, by, guardStandingEffects(state, guardFork(state, by, added)));
+  return guarded.map((step) => guardOpenOriginal(state, step));
+}
+
+/**
+ * Returns the step with an approval if it may write in the fork of an open task. A model agent asks before each of its
+ * write tools instead: see `models/tools/forked-writes.ts`.
+ */
+export function guardOpenOriginal(state: TaskState, step: Step): Step {
+  if (!state.isOriginalOpen || step.agent === PERSON || !startsAgent(state, step)) return step;
+  const mayWrite =
+    step.map !== undefined ||
+    mayHaveEffect(state, step) ||
+    policyOf(state, actorOf(state, step))?.writes === undefined;
+  return mayWrite && step.vote === undefined ? { ...step, approval: step.approval ?? {} } : step;
 }
 
 /**

@@ -254,6 +254,7 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     deadline: _deadline,
     attempted: _attempted,
     guardsRepeats: _guardsRepeats,
+    isOriginalOpen: _isOriginalOpen,
     restarted: _restarted,
     standingEffects: _standingEffects,
     leftovers: _leftovers,

@@ -5,7 +5,16 @@ import { PERSON } from '../naming/names';
 import type { Step } from '../task/plan';
 import { listReplacedAgents } from '../task/replacement';
 import { omitUndefined } from '../values/omit-undefined';
-import { type StandingEffect, type TaskState, actorOf, policyOf, stepState } from './state';
+import {
+  type StandingEffect,
+  type TaskState,
+  actorOf,
+  isOpen,
+  isUnwinding,
+  pivotPassed,
+  policyOf,
+  stepState,
+} from './state';
 
 /**
  * Returns the steps of `latest`, the last state of the original task, whose effects the fork does not share. They
@@ -25,6 +34,13 @@ export function listStandingEffects(
     }));
   const all = [...(latest.standingEffects ?? []), ...own];
   return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
+}
+
+/** Returns true if the task may still begin a write. A fork inherits that from its original, whose end it does not see. */
+export function mayStillWrite(latest: TaskState): boolean {
+  if (latest.isOriginalOpen) return true;
+  const isEnding = latest.phase.kind === 'cancelling' || (isUnwinding(latest) && !pivotPassed(latest));
+  return isOpen(latest.phase) && !isEnding;
 }
 
 /** Returns true if the fork has the result of the step. It also keeps the failures that a task's function has caught. */

@@ -190,6 +190,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly guardsRepeats?: true;
   /** @internal In a fork, the effects of its original that it repeats only with an approval. Absent in forks up to 0.7.0. */
   readonly standingEffects?: readonly StandingEffect[];
+  /** @internal Present in a fork whose original could still write when the fork began. Each write then asks a person. */
+  readonly isOriginalOpen?: true;
   /** @internal In a fork, the model agents that start their conversations again. */
   readonly restarted?: readonly RestartedAgent[];
   /** In a fork, the batches of the original task whose completed rows it reuses, by step. */

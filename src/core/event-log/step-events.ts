@@ -49,7 +49,11 @@ export function suspensionEvent(
   usage: Pick<ActOutcome, 'usage'> = {},
 ): TaskEvent {
   const problem = callsProblem(state, step, suspension.calls, parksAtLimit);
-  const calls = guardRepeatedCalls(state, step, suspension.calls);
+  // The guard of an open original needs the policies of agents that are called for the first time.
+  const known = state.isOriginalOpen
+    ? { ...state, policies: { ...suspension.policies, ...state.policies } }
+    : state;
+  const calls = guardRepeatedCalls(known, step, suspension.calls);
   if (problem === undefined) return { type: 'stepSuspended', step, ...suspension, calls, ...usage };
   return failureEvent(state, step, { type: problem.type, message: problem.message, final: true, ...usage });
 }

@@ -25,6 +25,7 @@ import {
 } from '../event-log/state';
 import {
   formatCallState,
+  formatOpenOriginal,
   formatRepeat,
   formatIdle,
   inCallOrder,
@@ -166,6 +167,8 @@ export type Question =
       readonly hash: string;
       /** Present in a fork: the completed step of the original task that this one may repeat. */
       readonly mayRepeat?: string;
+      /** Present in the fork of an open task, which may still run the step too. */
+      readonly isOriginalOpen?: true;
     }
   /** A question from the step's agent. */
   | ({ readonly kind: 'question'; readonly step: string; readonly until?: number } & AskedQuestion)
@@ -229,7 +232,9 @@ function listStepQuestions(state: TaskState): Question[] {
   return Object.entries(state.steps).flatMap(([step, now]): Question[] => {
     if (now.kind === 'awaitingApproval') {
       const mayRepeat = findRepeatedStep(state, step);
-      return [{ kind: 'approval', step, hash: now.hash, ...(mayRepeat && { mayRepeat }) }];
+      const { isOriginalOpen } = state;
+      const reasons = { ...(mayRepeat && { mayRepeat }), ...(isOriginalOpen && { isOriginalOpen }) };
+      return [{ kind: 'approval', step, hash: now.hash, ...reasons }];
     }
     if (now.kind === 'asking') {
       const { attemptsUsed: _used, checkpoint: _kept, ...asked } = now;
@@ -279,7 +284,8 @@ function formatParked(failure: FailureInfo): string {
 export function formatQuestion(id: string, question: Question): { text: string; command: string } {
   const { step } = question;
   if (question.kind === 'approval') {
-    const text = `${displayStep(step)} asks for approval of its input ${shortHash(question.hash)}${formatRepeat(question.mayRepeat)}${formatChoice(ANSWERS)}`;
+    const reasons = formatRepeat(question.mayRepeat) + formatOpenOriginal(question.isOriginalOpen);
+    const text = `${displayStep(step)} asks for approval of its input ${shortHash(question.hash)}${reasons}${formatChoice(ANSWERS)}`;
     return { text, command: answerCommand(id, question) };
   }
   if (question.kind === 'question') {

@@ -4,6 +4,7 @@
  * too: see `core/delegation/repeated-calls.ts`.
  */
 import type { Rule } from './types';
+import { countsAsWrite } from './writes';
 
 const MAY_REPEAT = { asks: 'always', mayRepeat: true } as const;
 
@@ -13,7 +14,7 @@ export const reuseInReplacement: Rule = ({ replaced }) =>
 export const askInReplacement: Rule = ({ replaced }) =>
   replaced && { kind: 'ask', reason: 'replacement', terms: MAY_REPEAT };
 
-export const askInFork: Rule = ({ rights, wasUsedBeforeFork }) =>
-  wasUsedBeforeFork && rights.effect !== 'read'
+export const askInFork: Rule = ({ rights, wasUsedBeforeFork, isOriginalOpen }) =>
+  (wasUsedBeforeFork && rights.effect !== 'read') || (isOriginalOpen && countsAsWrite(rights))
     ? { kind: 'ask', reason: 'fork', terms: MAY_REPEAT }
     : undefined;

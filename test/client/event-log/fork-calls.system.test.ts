@@ -220,6 +220,49 @@ describe('a fork that would repeat the effect of an agent in code', () => {
     },
   );
 
+  test('asks before each write while its original is open, and so does a fork of that fork', async () => {
+    const calls = [
+      use('look', 'look'),
+      use('query', 'read'),
+      use('wire', 'w'),
+      use('refund', 'r'),
+      use('payer', 'p'),
+    ];
+    const original = await startScript(async ({ call, receive }) => {
+      await receive('go');
+      await call(reader, { note: 'reader' });
+      await call(sender, { note: 'sender' });
+      return call(desk, 'Pay', { trusted: true });
+    });
+    const forkAndSend = async (id: string, repeatEffects = false) => {
+      const forked = await forkAtPlan(id, repeatEffects);
+      expect(forked.isOriginalOpen).toBe(!repeatEffects);
+      await cadre.client.task(forked.id).send('go');
+      return forked;
+    };
+    for await (const { type } of original.events({ follow: true })) if (type === 'stepSuspended') break;
+    const all = ['reader', 'sender', 'look', 'read', 'w', 'r', 'p'];
+    const asked = ['sender', 'wire', 'refund', 'payer'].map((name): unknown =>
+      expect.stringMatching(new RegExp(`${name} .*The original task may .*still (run|make) it too`)),
+    );
+    const fork = await play(calls, () => forkAndSend(original.id), 'yes');
+    expect(fork).toMatchObject({ paid: all, asked });
+    expect(await play(calls, () => forkAndSend(original.id, true))).toMatchObject({ paid: all, asked: [] });
+    await expect(cadre.client.fork(original.id, { at: { number: 1 } })).rejects.toThrow(/may still have/);
+
+    await expect(play(calls, () => forkAndSend(fork.id), 'no')).rejects.toThrow(/A person said no/);
+    expect(paid).toEqual(['reader']);
+
+    await original.cancel();
+    await expect(original.result()).rejects.toThrow(/cancel/i);
+    const afterEnd = await play(calls, async () => {
+      const forked = await forkAtPlan(original.id);
+      await cadre.client.task(forked.id).send('go');
+      return forked;
+    });
+    expect(afterEnd).toMatchObject({ paid: all, asked: [] });
+  });
+
   test('also asks before the tools that a model has used after its event', async () => {
     const answers = [use('wire', 'a'), use('refund', 'b')];
     const { id } = await play(answers, () => cadre.client.start('help', {}));

@@ -1,5 +1,5 @@
 // Unit tests of the initial state of a fork.
-import { type ForkOverrides, forkOf } from '../../../src/core/event-log/fork';
+import { type ForkOverrides, type ForkPoint, forkOf } from '../../../src/core/event-log/fork';
 import type { TaskState } from '../../../src/core/event-log/state';
 import { step } from '../../support/agents';
 
@@ -129,4 +129,21 @@ test.each<[string, Partial<TaskState>, ForkOverrides, string]>([
   ['the plan would be invalid', {}, { 'steps.c.needs': ['z'] }, 'PlanInvalid'],
 ])('a fork is rejected if %s', (_why, more, overrides, type) => {
   expect(() => forkOf({ ...STATE, ...more }, overrides, 0)).toThrow(expect.objectContaining({ type }));
+});
+
+test('the fork of an open task gives an approval to each step of its plan that may write as a whole', () => {
+  const agents = ['code', 'reader', 'gated', 'undoable', 'person'];
+  const policies = {
+    code: {},
+    reader: { writes: 'none' },
+    gated: { writes: 'gated' },
+    undoable: { writes: 'gated', compensation: {} },
+  } as unknown as TaskState['policies'];
+  const plan = { steps: agents.map((agent) => step(agent, agent)) };
+  const open = { ...STATE, plan, policies, steps: {}, assignments: {}, attempted: {}, stack: [] };
+  const listAsking = (point: ForkPoint) =>
+    forkOf(open, {}, 0, point).snapshot.plan?.steps.flatMap(({ id, approval }) => (approval ? [id] : []));
+  expect(listAsking({ isOpen: true })).toEqual(['code', 'undoable']);
+  expect(listAsking({ isOpen: true, repeatEffects: true })).toEqual([]);
+  expect(listAsking({ isOpen: false })).toEqual([]);
 });

@@ -27,6 +27,11 @@ export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX
           before it repeats an effect, such as a payment.
         </li>
       )}
+      {preview.isOriginalOpen && (
+        <li class="warning">
+          The original task may still make the same writes, so the fork asks for approval before each write.
+        </li>
+      )}
     </ul>
   );
 }
