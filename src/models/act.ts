@@ -12,6 +12,7 @@ import { type CheckedAgent, readChecked } from './checked-agent';
 import { converse } from './conversation';
 import { resolveHandoffs } from './delegation/delegates';
 import { Delegation } from './delegation/delegation';
+import { copyConversation } from './fork/copy-conversation';
 import { openHistory } from './gate/open-history';
 import { followRole } from './prompts/follow-role';
 import { withHandedFiles } from './delegation/handed-conversation';
@@ -75,7 +76,7 @@ export async function openAgent<Input, Output>(
   tools.history = await openHistory(setup, agentTools);
   const { settings, ...loop } = agentTools.loop;
   tools.findRights = loop.rights;
-  tools.fork = await openForkedWrites(setup, (tool) => loop.toolSteps?.has(tool) === true);
+  tools.fork = await openForkedWrites(setup, (tool) => loop.toolSteps.has(tool));
   const isLimitUnset = (prepared.maxSteps ?? definition.maxSteps) === undefined;
   const followsStepCount = isLimitUnset && 'agent' in definition;
   const hasDefaultSteps = isLimitUnset && !followsStepCount;
@@ -134,6 +135,7 @@ export async function act<Input, Output>(
   // `callAgent` runs an agent without its team.
   const { team } = readAttemptState(context);
   const delegates = team ? resolveHandoffs(definition.name, agent.delegates, team) : agent.delegates;
+  await copyConversation(definition.name, input, context);
   const { conversation, delegation, turn, workspace, warningSource } = await openAgent(
     { ...agent, delegates },
     input,

@@ -79,8 +79,8 @@ async function run(id: string, session: Session, { flags, overrides, output, sig
   output.line(`  forks   ${forked.of}, after event ${forked.number}`);
   writeTask(task, link, output);
   for (const line of sharedLines(forked, repeatEffects)) output.line(line);
-  const { number, shared, isOriginalOpen } = forked;
-  const of = { fork: { of: forked.of, number, shared, isOriginalOpen } };
+  const { number, shared, continued, isOriginalOpen } = forked;
+  const of = { fork: { of: forked.of, number, shared, continued, isOriginalOpen } };
   const code = await follow(task, flags, link, output, signal);
   if (code !== undefined) return code;
   const webUi = link === undefined ? {} : { webUi: link };
@@ -99,10 +99,14 @@ async function run(id: string, session: Session, { flags, overrides, output, sig
 
 /** Returns lines about the shared steps, and about effects that may already have happened. */
 function sharedLines(forked: Forked, repeatEffects: boolean): string[] {
-  const { of, shared, sharedEffects, begunBefore, guarded, undone, added } = forked;
+  const { of, shared, sharedEffects, continued, begunBefore, guarded, undone, added } = forked;
   const lines = [
     `  shares  ${shared.length === 0 ? 'no step' : `${count(shared.length, 'step')}: ${shared.map(displayStep).join(', ')}`}`,
   ];
+  if (continued.length > 0)
+    lines.push(
+      `  keeps   the model calls and tool results of ${someOf(continued.map(displayStep))}, as far as they still hold`,
+    );
   if (sharedEffects.length > 0) {
     lines.push(
       `  ! the effects of ${sharedEffects.join(', ')} belong to ${of}: the fork neither repeats nor undoes them`,

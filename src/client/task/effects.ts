@@ -97,7 +97,8 @@ async function readEffects(
   if (!everyCall && (isWaiting || source.action === undefined)) return effects;
   const journal = await openJournalOf(state, step, calls, agent);
   for (const { entry, target, outcome: called } of await readWrites(journal, agent)) {
-    const outcome = findEffectOutcome(called);
+    // A copied write is an effect of the fork's original.
+    const outcome = entry.copy ? undefined : findEffectOutcome(called);
     // The tools of a memory change knowledge only when they return.
     if (outcome === undefined || (target === 'memory' && outcome !== 'completed')) continue;
     const { name } = entry;

@@ -50,7 +50,14 @@ export interface ForkOptions {
 export interface Forked
   extends Pick<
     Fork,
-    'shared' | 'sharedEffects' | 'begunBefore' | 'guarded' | 'isOriginalOpen' | 'undone' | 'added'
+    | 'shared'
+    | 'sharedEffects'
+    | 'continued'
+    | 'begunBefore'
+    | 'guarded'
+    | 'isOriginalOpen'
+    | 'undone'
+    | 'added'
   > {
   readonly id: string;
   /** Id of the original task. `number` is the number of the last event that both tasks share. */
@@ -59,7 +66,8 @@ export interface Forked
 }
 
 /** Steps that a fork would reuse and run. */
-export interface ForkPreview extends Pick<Fork, 'shared' | 'sharedEffects' | 'isOriginalOpen' | 'undone'> {
+export interface ForkPreview
+  extends Pick<Fork, 'shared' | 'sharedEffects' | 'continued' | 'isOriginalOpen' | 'undone'> {
   /** All steps that are not reused. */
   readonly runs: readonly string[];
   /** Steps in `runs` that the original has started, also after the fork's event, and whose effects it has not undone. */
@@ -169,7 +177,7 @@ export async function previewFork(
   ]);
   const point = { undone, beforeUndoing, latest, isOpen: mayStillWrite(latest) };
   const fork = forkOf(withLaterLosers(state, latest), {}, Date.now(), point);
-  const { shared, sharedEffects, isOriginalOpen } = fork;
+  const { shared, sharedEffects, continued, isOriginalOpen } = fork;
   const isKept = (id: string): boolean => isKeptByFork(fork.snapshot, id);
   const runs = (state.plan?.steps ?? []).map(({ id }) => id).filter((id) => !isKept(id));
   const effects = await listEffects(latest, artifacts);
@@ -180,7 +188,7 @@ export async function previewFork(
   const repeated = (latest.plan?.steps ?? [])
     .filter((step) => !isKept(step.id) && mayRepeat(step))
     .map(({ id }) => id);
-  return { shared, sharedEffects, isOriginalOpen, undone: fork.undone, runs, repeated };
+  return { shared, sharedEffects, continued, isOriginalOpen, undone: fork.undone, runs, repeated };
 }
 
 /**
@@ -226,6 +234,7 @@ const NOTHING_SHARED: Fork = {
   snapshot: INITIAL_TASK_STATE,
   shared: [],
   sharedEffects: [],
+  continued: [],
   begunBefore: [],
   guarded: [],
   isOriginalOpen: false,

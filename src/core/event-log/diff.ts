@@ -256,6 +256,7 @@ function common(state: TaskState, known: ReadonlySet<string>): Record<string, un
     guardsRepeats: _guardsRepeats,
     isOriginalOpen: _isOriginalOpen,
     restarted: _restarted,
+    continued: _continued,
     standingEffects: _standingEffects,
     leftovers: _leftovers,
     term: _term,

@@ -1,7 +1,7 @@
 /**
  * The state of a task and functions that read it. The workflow, the log and the user interfaces share them.
  */
-import type { RestartedAgent } from '../task/activity-payloads';
+import type { ContinuedAgent, RestartedAgent } from '../task/activity-payloads';
 import type { AskedQuestion, GivenAnswer } from '../task/questions';
 import type { Refusal } from '../breaker/refusal';
 import type { TaskBudget } from '../budget/budget';
@@ -192,8 +192,10 @@ export interface TaskState extends TaskScope, SaveState {
   readonly standingEffects?: readonly StandingEffect[];
   /** @internal Present in a fork whose original could still write when the fork began. Each write then asks a person. */
   readonly isOriginalOpen?: true;
-  /** @internal In a fork, the model agents that start their conversations again. */
+  /** @internal In a fork, the model agents that had started and run again. */
   readonly restarted?: readonly RestartedAgent[];
+  /** @internal In a fork, the model agents that continue their conversations. Absent in forks up to 0.8.0. */
+  readonly continued?: readonly ContinuedAgent[];
   /** In a fork, the batches of the original task whose completed rows it reuses, by step. */
   readonly forkedMaps?: Readonly<Record<string, string>>;
   /** @internal Number of completed rows with warnings, by the id of the map's step. Maps without any are absent. */

@@ -50,6 +50,8 @@ export interface CallEntry extends TranscriptFields {
   /** Present if the call belongs to a conversation with a transcript. See `../transcript/entries.ts`. */
   readonly place?: string;
   readonly totals?: Totals;
+  /** Present if a fork has copied the call from its original. `last`: no more copies follow. */
+  readonly copy?: 'part' | 'last';
   /** Absent in entries of formats 1 to 3. */
   readonly format?: number;
 }

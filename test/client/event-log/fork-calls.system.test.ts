@@ -1,4 +1,4 @@
-// Forks a model agent after its calls have paid. The model of the fork may repeat, reorder or reword them.
+// Forks a model agent after its calls have paid. With another goal it starts again, and may repeat, reorder or reword them.
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { ApplicationFailure, defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
@@ -101,9 +101,11 @@ async function play(answers: Answers, start: () => Promise<{ id: string }>, answ
   return { id: task.id, number, asked, paid };
 }
 
+const overrides = { goal: 'Start again' };
+
 async function playFork(before: Answers, after: Answers, answer?: string) {
   const { id, number } = await play(before, () => cadre.client.start('help', {}));
-  return play(after, () => cadre.client.fork(id, { at: { number } }), answer);
+  return play(after, () => cadre.client.fork(id, { at: { number }, overrides }), answer);
 }
 
 const QUESTION: unknown = expect.stringMatching(/because it may repeat the earlier call /);
@@ -158,7 +160,7 @@ test('calls of a task with `queue` in one answer run one at a time, also in a fo
   const original = await play([calls.slice(0, 2)], () => cadre.client.start('help', {}));
   expect(original.paid.join('')).toBe('aabb');
   const fork = await play([calls.toReversed()], () =>
-    cadre.client.fork(original.id, { at: { number: original.number } }),
+    cadre.client.fork(original.id, { at: { number: original.number }, overrides }),
   );
   expect(fork).toMatchObject({ paid: ['d', 'd', 'c', 'c'], asked: [] });
 });

@@ -45,7 +45,9 @@ test('one answer covers the calls of a task, and a fork does not inherit it', as
 
   model.script({ lead: ['page', 'visa:d mail:d mail:e'] }, { byTurn: true });
   const { number = 0 } = events.findLast(({ type }) => type === 'questionAsked') ?? {};
-  const fork = await attend(await cadre.client.fork(task.id, { at: { number } }));
+  const fork = await attend(
+    await cadre.client.fork(task.id, { at: { number }, overrides: { goal: 'Start again' } }),
+  );
   expect(fork.offered).toEqual([ALWAYS, 'yes,no', 'yes,no']);
 });
 

@@ -70,7 +70,7 @@ export class StepRecord {
     const { action, agent } = recordsOf(task.state, key);
     const journal = new CallJournal(task.calls, action, agent);
     await journal.open();
-    const entries = journal.begun.filter(({ kind }) => kind === 'model');
+    const entries = journal.begun.filter(({ kind, copy }) => kind === 'model' && !copy);
     const calls = await mapConcurrently(entries, READ_AT_ONCE, async (entry) => {
       const record = await journal.recall(entry.call);
       return record?.try === entry.try ? [{ entry, record }] : [];

@@ -6,7 +6,7 @@ const NAMES_SHOWN = 20;
 
 /** Lists the steps that a fork reuses and runs. */
 export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX.Element {
-  const { shared, sharedEffects, runs, undone, repeated } = preview;
+  const { shared, sharedEffects, continued, runs, undone, repeated } = preview;
   return (
     <ul aria-label="Steps of the fork">
       <li>
@@ -20,6 +20,12 @@ export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX
       <li>
         Runs {countOf(runs.length, 'step')}: {names(runs)}.
       </li>
+      {continued.length > 0 && (
+        <li>
+          Keeps the model calls and tool results that still hold, unless you change the goal or the step:{' '}
+          {names(continued)}.
+        </li>
+      )}
       {undone.length > 0 && <li>Repeats steps that were undone later: {names(undone)}.</li>}
       {repeated.length > 0 && (
         <li class="warning">
