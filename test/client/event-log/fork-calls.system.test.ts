@@ -1,4 +1,4 @@
-// Forks a model agent after its calls have paid. The model of the fork may repeat, reorder or reword them.
+// Forks a model agent after its calls have paid. With another goal it starts again, and may repeat, reorder or reword them.
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { ApplicationFailure, defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
@@ -34,6 +34,13 @@ const tools = {
     run: (given: { note: string }) => Promise.reject(new Error(`no receipt after ${pay(given)}`)),
   },
   look: { description: 'Reads', input, trusted: true, effect: 'read' as const, run: pay },
+  query: {
+    description: 'Reads or pays',
+    input,
+    trusted: true,
+    effect: ({ note }: { note: string }) => (note === 'read' ? ('read' as const) : ('write' as const)),
+    run: pay,
+  },
   refund: { ...common, input: input.extend({ id: z.string().default(randomUUID) }), run: pay },
 };
 const clerk = modelAgent({ ...chat, name: 'clerk', instructions: 'clerk', input, tools });
@@ -94,9 +101,11 @@ async function play(answers: Answers, start: () => Promise<{ id: string }>, answ
   return { id: task.id, number, asked, paid };
 }
 
+const overrides = { goal: 'Start again' };
+
 async function playFork(before: Answers, after: Answers, answer?: string) {
   const { id, number } = await play(before, () => cadre.client.start('help', {}));
-  return play(after, () => cadre.client.fork(id, { at: { number } }), answer);
+  return play(after, () => cadre.client.fork(id, { at: { number }, overrides }), answer);
 }
 
 const QUESTION: unknown = expect.stringMatching(/because it may repeat the earlier call /);
@@ -132,6 +141,11 @@ test('a fork asks before it repeats a write that paid and then threw', async () 
   expect(await playFork(answers, answers)).toMatchObject({ paid: [], asked });
 });
 
+test('a call that its tool has declared a read does not make a write of that tool ask', async () => {
+  const fork = await playFork([use('query', 'read'), use('payer', 'b')], [use('query', 'a')]);
+  expect(fork).toMatchObject({ paid: ['a'], asked: [] });
+});
+
 test('an approved call runs, and calls of other agents do not ask', async () => {
   const fork = await playFork(
     [use('refund', 'a')],
@@ -146,7 +160,7 @@ test('calls of a task with `queue` in one answer run one at a time, also in a fo
   const original = await play([calls.slice(0, 2)], () => cadre.client.start('help', {}));
   expect(original.paid.join('')).toBe('aabb');
   const fork = await play([calls.toReversed()], () =>
-    cadre.client.fork(original.id, { at: { number: original.number } }),
+    cadre.client.fork(original.id, { at: { number: original.number }, overrides }),
   );
   expect(fork).toMatchObject({ paid: ['d', 'd', 'c', 'c'], asked: [] });
 });
@@ -207,6 +221,49 @@ describe('a fork that would repeat the effect of an agent in code', () => {
       expect([fork.paid.length, fork.asked]).toEqual([3, [QUESTION]]);
     },
   );
+
+  test('asks before each write while its original is open, and so does a fork of that fork', async () => {
+    const calls = [
+      use('look', 'look'),
+      use('query', 'read'),
+      use('wire', 'w'),
+      use('refund', 'r'),
+      use('payer', 'p'),
+    ];
+    const original = await startScript(async ({ call, receive }) => {
+      await receive('go');
+      await call(reader, { note: 'reader' });
+      await call(sender, { note: 'sender' });
+      return call(desk, 'Pay', { trusted: true });
+    });
+    const forkAndSend = async (id: string, repeatEffects = false) => {
+      const forked = await forkAtPlan(id, repeatEffects);
+      expect(forked.isOriginalOpen).toBe(!repeatEffects);
+      await cadre.client.task(forked.id).send('go');
+      return forked;
+    };
+    for await (const { type } of original.events({ follow: true })) if (type === 'stepSuspended') break;
+    const all = ['reader', 'sender', 'look', 'read', 'w', 'r', 'p'];
+    const asked = ['sender', 'wire', 'refund', 'payer'].map((name): unknown =>
+      expect.stringMatching(new RegExp(`${name} .*The original task may .*still (run|make) it too`)),
+    );
+    const fork = await play(calls, () => forkAndSend(original.id), 'yes');
+    expect(fork).toMatchObject({ paid: all, asked });
+    expect(await play(calls, () => forkAndSend(original.id, true))).toMatchObject({ paid: all, asked: [] });
+    await expect(cadre.client.fork(original.id, { at: { number: 1 } })).rejects.toThrow(/may still have/);
+
+    await expect(play(calls, () => forkAndSend(fork.id), 'no')).rejects.toThrow(/A person said no/);
+    expect(paid).toEqual(['reader']);
+
+    await original.cancel();
+    await expect(original.result()).rejects.toThrow(/cancel/i);
+    const afterEnd = await play(calls, async () => {
+      const forked = await forkAtPlan(original.id);
+      await cadre.client.task(forked.id).send('go');
+      return forked;
+    });
+    expect(afterEnd).toMatchObject({ paid: all, asked: [] });
+  });
 
   test('also asks before the tools that a model has used after its event', async () => {
     const answers = [use('wire', 'a'), use('refund', 'b')];
