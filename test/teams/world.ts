@@ -334,6 +334,9 @@ export class World {
       return this.client.task(task).cancel();
     }
     const { kind, text, about, hash, options = [] } = question;
+    // The function `race` relies on each contestant that has finished.
+    if (step === 'race-losers')
+      return this.client.task(task).answer(step, 'keep', { hash }).catch(ignoreWithdrawn);
     const { input = about } = (about ?? {}) as { input?: unknown };
     const draw = Buffer.from(digest(`${this.team.seed} ${JSON.stringify(input ?? text)}`, 8)).reduce(
       (a, b) => a + b,

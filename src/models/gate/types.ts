@@ -36,6 +36,8 @@ export interface GateFacts {
   readonly isCircle?: boolean | undefined;
   /** True in a fork, if the agent has used the tool in the original task. */
   readonly wasUsedBeforeFork?: boolean | undefined;
+  /** True in a fork, if the original task may still call the tool. */
+  readonly isOriginalOpen?: boolean | undefined;
   /** Present if a replaced agent has used the tool. `hasResult`: it has completed the same call. */
   readonly replaced?: { readonly hasResult: boolean } | undefined;
 }

@@ -141,7 +141,8 @@ function announceCall(tools: ToolRun, { name, rights, approval }: AnnouncedTool)
     name,
     rights,
     approval: classifyRules(listOwnRules(rights, approval)),
-    wasUsedBeforeFork: tools.usedBeforeFork.includes(name),
+    wasUsedBeforeFork: tools.fork?.wasUsed(name),
+    isOriginalOpen: tools.fork?.mayBeUsedLater(name),
   };
 }
 

@@ -10,7 +10,7 @@ import type { TaskState } from '../../../src/core/event-log/state';
 import { describeEffects } from '../../../src/features/thread/client/turn-effects';
 import { readTaskEffects } from '../../../src/features/undo/client/effects/task-effects';
 import { previewState } from '../../../src/features/undo/client/task-undo';
-import { listUsedTools } from '../../../src/models/tools/forked-writes';
+import { listMadeCalls } from '../../../src/models/tools/forked-writes';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { type CallEntry, CallJournal } from '../../../src/storage/calls/call-journal';
 import { readAccount } from '../../../src/storage/calls/read-account';
@@ -81,7 +81,7 @@ async function readAll(shape: Shape): Promise<Record<string, unknown>> {
     account: Object.entries(account).find(([, names]) => names.length > 0)?.[0],
     remains: replaced.remaining[0]?.work,
     replacement: replaced.completed.size > 0 ? 'reuses' : replaced.callers.has('wire') ? 'asks' : 'runs',
-    forkAsks: (await listUsedTools(store, [step])).includes('wire'),
+    forkAsks: (await listMadeCalls(store, [step])).some(({ name }) => name === 'wire'),
     undoLists: (await previewState(state, store)).stays.some(({ name }) => name === 'wire'),
     undoRow: rows.flatMap(([, effects]) => effects)[0]?.fate,
     turnNote: (await describeEffects(state, [], store)).standing[0],
