@@ -179,7 +179,7 @@ export async function act<Input, Output>(
     await conversation.parts.close();
   }
   const isSilent = ending?.reason !== undefined;
-  reportWork(attempt, transcript.state, isSilent, (tool) => agent.delegates.has(tool) || mayWrite(tool));
+  reportWork(conversation, isSilent, (tool) => agent.delegates.has(tool) || mayWrite(tool));
   attempt.doubts = [...(attempt.doubts ?? []), ...findWarnings(warningSource)];
   if (isOwnStep && attempt.isReadByModel && !isWrapped)
     attempt.noWrites = findNoWrites(conversation, mayWrite);

@@ -10,7 +10,13 @@ import type { CountedOutcome } from './work-report';
 export type CallOutcome =
   | Success
   /** A delegate has answered, but has left work open. `isIdle`: it began no write. */
-  | { readonly kind: 'unfinished'; readonly isIdle: boolean; readonly effect: LeftEffect }
+  | {
+      readonly kind: 'unfinished';
+      readonly isIdle: boolean;
+      readonly effect: LeftEffect;
+      /** Present if that work includes an unanswered write. */
+      readonly hasUnanswered?: true;
+    }
   | ({
       readonly kind: 'failed';
       /** Present if the tool has thrown after it called `once`. */
@@ -20,8 +26,15 @@ export type CallOutcome =
       /** Present if the call was idle or reused, and its `toModelOutput` has turned the result into an error. */
       readonly returned?: Success;
     } & Remains)
-  /** An MCP server has not answered, so the call may have had its effect. */
-  | ({ readonly kind: 'unanswered' } & Pick<Remains, 'key'>)
+  /** The reply was lost, so the call may have had its effect. */
+  | ({
+      readonly kind: 'unanswered';
+      /** Present if the tool has read its idempotency key, so that its service can recognise an equal call. */
+      readonly hasReadKey?: true;
+      readonly hasUsedOnce?: true;
+      /** The beginning of the input as JSON, for the questions of later writes. */
+      readonly shownInput?: string;
+    } & Pick<Remains, 'key'>)
   /** A person has said no to the call or to an equal one, or has stopped its step. */
   | ({ readonly kind: 'denied' } & Remains)
   /** No person has answered the call's question in time. */
@@ -123,6 +136,14 @@ export function readRemains(outcome: CallOutcome): Remains {
 /** Returns true if the model has got an error, although the call may have had a lasting effect. */
 export function hasFailedWithEffect(outcome: CallOutcome): boolean {
   return countAs(outcome) !== 'done' && readRemains(outcome).effect !== 'none';
+}
+
+/**
+ * Returns true if a second try runs only with the key of this call, or after a person's yes. Such a call takes no place
+ * under `max` of the option `calls`, which would fail the step and undo its task while the write may stand.
+ */
+export function isInDoubt(outcome: CallOutcome): boolean {
+  return outcome.kind === 'unanswered';
 }
 
 /** Returns true if the call has got the result of an equal one. */

@@ -53,11 +53,18 @@ export function classifyCall(
     // A person's refusal of a write after another agent's untrusted text is recorded as an error.
     const refused = findRefusal(result, typeof error === 'string' ? error : JSON.stringify(error));
     if (refused !== undefined) return refused;
-    if (isUnanswered === true) return { kind: 'unanswered' };
+    if (isUnanswered === true) return { kind: 'unanswered', ...readContextUse(result) };
     return { kind: 'failed', effect: 'possible', ...(hasUsedOnce === true && { hasUsedOnce }) };
   }
   if (output !== undefined) return { kind: 'completed' };
   return step === true ? { kind: 'notRun', reason: 'step' } : { kind: 'returned' };
+}
+
+function readContextUse({ hasReadKey, hasUsedOnce }: Readonly<Record<string, unknown>>): {
+  readonly hasReadKey?: true;
+  readonly hasUsedOnce?: true;
+} {
+  return { ...(hasReadKey === true && { hasReadKey }), ...(hasUsedOnce === true && { hasUsedOnce }) };
 }
 
 /** Returns true unless the outcome rules out that the tool has changed something. */

@@ -1,3 +1,4 @@
+import { isLostReply } from '../errors/lost-reply';
 import type { CallOutcome } from './call-outcome';
 import type { CallRecord } from './types';
 
@@ -17,4 +18,11 @@ export function classifyStep(record: CallRecord): StepOutcome | undefined {
   const isIdle = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
   if (hasOpenWork) return { kind: 'unfinished', isIdle, effect: 'none' };
   return { kind: isIdle ? 'idle' : 'completed' };
+}
+
+/** Returns true if the step of a tool or of an agent in code has begun, and has failed because its own reply was lost. */
+export function hasLostReply({ result, account, work = [], refused }: CallRecord): boolean {
+  // A call that never began has no account. The account of one with delegates or replacements decides by itself.
+  if (account === undefined || work.length !== 1 || refused) return false;
+  return result !== undefined && 'failure' in result && isLostReply(result.failure);
 }

@@ -28,6 +28,8 @@ export interface WorkReport {
   readonly partlyDone?: true;
   /** @internal Present with `unfinished` if no write has completed, but a failed one may have had an effect. */
   readonly uncertain?: true;
+  /** @internal Present with `unfinished` if a write has got no answer, and still holds up others. */
+  readonly unanswered?: true;
   /** In the order of their first calls. */
   readonly calls: readonly CallCount[];
   /** Present if an earlier release began the conversation. The counts lack its calls. */

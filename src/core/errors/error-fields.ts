@@ -1,9 +1,10 @@
-/** The fields of an error from user code that travel with its failure: `code`, `details` and `cause`. */
+/** The fields of an error from user code that travel with its failure: `code`, `status`, `details` and `cause`. */
 import { type ErrorFields, isFailureType } from './failures';
 import { isRecord, jsonBytes, valueAt } from '../values/json';
 import { omitUndefined } from '../values/omit-undefined';
 import { truncate } from '../text/one-line';
 import { listAggregatedErrors } from './aggregate-error';
+import { findHttpStatus } from './lost-reply';
 
 /** A task's state holds the fields of each failed step, so they are small. */
 const NAME_LENGTH = 100;
@@ -23,6 +24,7 @@ export function errorFields(error: unknown, causes = CAUSES_MAXIMUM): ErrorField
     }
     return omitUndefined({
       code: typeof code === 'string' ? truncate(code, NAME_LENGTH) : finite(code),
+      status: findHttpStatus(error),
       details: isEmpty(details) ? undefined : copyDetails(details),
       cause: cause === undefined || cause === null || causes === 0 ? undefined : describeCause(cause, causes),
     });
@@ -33,15 +35,15 @@ export function errorFields(error: unknown, causes = CAUSES_MAXIMUM): ErrorField
 }
 
 /** Returns only the {@link ErrorFields} of a failure. */
-export function pickErrorFields({ code, details, cause }: ErrorFields): ErrorFields {
-  return omitUndefined({ code, details, cause });
+export function pickErrorFields({ code, status, details, cause }: ErrorFields): ErrorFields {
+  return omitUndefined({ code, status, details, cause });
 }
 
 /** Returns a failure without its {@link ErrorFields}. */
 export function omitErrorFields<Failure extends ErrorFields>(
   failure: Failure,
 ): Omit<Failure, keyof ErrorFields> {
-  const { code: _code, details: _details, cause: _cause, ...rest } = failure;
+  const { code: _code, status: _status, details: _details, cause: _cause, ...rest } = failure;
   return rest;
 }
 

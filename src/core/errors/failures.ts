@@ -397,6 +397,8 @@ export type FailureType = keyof typeof FAILURES;
 export interface ErrorFields {
   /** The `code` of the error, if it is a text or a number. */
   readonly code?: string | number;
+  /** The HTTP status of the error, if it has one from 400 to 599. */
+  readonly status?: number;
   /** The `details` of the error as JSON, or `{ leftOut }` if they are too large or not JSON. */
   readonly details?: unknown;
   /** The `cause` of the error. `type` is its name. */

@@ -1,10 +1,11 @@
-/** Asks a person before a delegate or a task whose entry has no `approval`. The question is that of a tool. */
+/** Asks a person before a delegate or a task, unless the `approval` of its entry covers the reason. The question is that of a tool. */
+import { addDoubtNote } from '../gate/doubt-notes';
 import { addPartialWorkNote } from '../gate/partial-work-rule';
 import type { Terms, Verdict } from '../gate/types';
 import type { RequestedCall } from '../loop/open-step';
 import { keepAllowance, restoreAllowance } from '../tools/allowances';
 import { endCall } from '../tools/end-call';
-import { addLaterWrites, makeQuestionTerms } from '../tools/question-terms';
+import { addRelatedCalls, makeQuestionTerms } from '../tools/question-terms';
 import { addAlwaysNote, addRepeatNote, approveAfterUntrusted, approveCall } from '../tools/tool-approval';
 import type { ToolRun } from '../tools/tool-run';
 import type { Call } from '../../activities/calls/call';
@@ -26,14 +27,15 @@ export async function approveDelegate(run: ToolRun, call: ModelCall, verdict: Ve
   const number = run.countCallsUpTo(requested);
   const named: Ask = (question) =>
     run.context.ask({ ...question, name: `${tool}-${number}.${question.name}` });
-  const explained = followsPartialWork ? addPartialWorkNote(named) : addAlwaysNote(named, terms);
+  const noted = followsPartialWork ? addPartialWorkNote(named) : addAlwaysNote(named, terms);
+  const explained = addDoubtNote(noted, terms);
   const decisions: Decision[] = [];
   const asking = {
     ask: repeats ? addRepeatNote(explained) : explained,
     decide: (one: Decision) => void decisions.push(one),
     ...omitUndefined({ scope }),
   };
-  const request = addLaterWrites(run, requested, terms, { tool, toolCallId, input: requested.sent });
+  const request = addRelatedCalls(run, requested, terms, { tool, toolCallId, input: requested.sent });
   const refusal = await (cause === undefined
     ? approveCall(asking, request, run.trust.hasReadUntrusted)
     : approveAfterUntrusted(asking, request, cause)

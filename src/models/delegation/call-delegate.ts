@@ -7,6 +7,7 @@
 import type { HandoffOptions } from '../../activities/delegation/call';
 import { logWait } from '../../activities/questions/log-question';
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
+import { isInDoubt } from '../../core/delegation/call-outcome';
 import type { CallRecord } from '../../core/delegation/types';
 import { CadreError, isCadreError } from '../../core/errors/failures';
 import type { UntrustedAuthor } from '../../core/task/author';
@@ -14,9 +15,11 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import { isWithWorkspace } from '../../core/values/stored-folder';
 import { withoutMarks } from '../../util/untrusted';
 import { type AnnouncedCall, passGate, refuseCall } from '../gate/pass-gate';
+import { hasDoubt } from '../gate/doubt-notes';
 import { describeReuse } from '../gate/reuse-result';
+import { listObstacles } from '../gate/unknown-outcome-rule';
 import { findKeptKey } from '../gate/write-rules';
-import { identifyStepCall } from '../gate/writes';
+import { identifyStepCall, showInput } from '../gate/writes';
 import type { IncompleteCall } from '../rules/call-counter';
 import { isGuardedWrite } from '../tools/call-rights';
 import { endCall } from '../tools/end-call';
@@ -39,6 +42,8 @@ interface DelegateStep {
   readonly input: unknown;
   /** Present if an earlier attempt has started the step. */
   readonly record: CallRecord | undefined;
+  /** Present if a person has let the call run after an unanswered write. */
+  readonly followsYes: true | undefined;
 }
 
 export function announceDelegate(name: string, delegate: Delegate): AnnouncedCall {
@@ -59,14 +64,14 @@ export async function callDelegate(
   const { delegation } = run.attempt.step ?? {};
   const record = requested && delegation?.recordAt(requested.place);
   const limit = requested && delegation?.limitAt(requested.place);
-  const compared = { name, input: call.input, rights, identity: identifyStepCall(agent.name, input) };
+  const identity = identifyStepCall(agent.name, input);
+  const compared = { name, input: call.input, rights, identity, callee: agent.name };
   const history = admission.waited && run.history?.read(compared, admission.waited);
+  const facts = { ...announceDelegate(name, delegate), rights: rights.granted, history };
   const verdict = passGate(run, {
-    ...announceDelegate(name, delegate),
-    rights: rights.granted,
+    ...facts,
     requested,
     hasBegun: record !== undefined,
-    history,
     limit,
     reusedKey: record ? undefined : delegation?.findReusable(agent, input),
   });
@@ -78,8 +83,9 @@ export async function callDelegate(
     throw refuseCall(run, call, verdict, incomplete);
   }
   if (verdict.kind === 'reuse') return reuseResult(run, call, delegate, run.history?.findResult(compared));
-  // The task itself asks for a delegate's own approval.
-  if (delegate.approval === undefined && record === undefined) await approveDelegate(run, call, verdict);
+  // The task itself asks for a delegate's own approval, but that question shows no doubt.
+  const asksHere = delegate.approval === undefined || hasDoubt(verdict.terms) || requested?.hasApproval;
+  if (asksHere && record === undefined) await approveDelegate(run, call, verdict);
   if (record !== undefined) await resumeDelegate(run, call);
   admission.admitNext();
   const firstTry = history && findKeptKey(name, history);
@@ -87,7 +93,14 @@ export async function callDelegate(
     ...(keepsKey(agent) && firstTry && { firstTry }),
     ...(history && run.history?.hasOutdatedReplaced(history) && { followsWrite: true as const }),
   };
-  const result = await runStep(run, { call, delegate: { ...delegate, ...options }, input, record });
+  const followsYes = (requested?.hasApproval && listObstacles(facts).length > 0) || undefined;
+  const result = await runStep(run, {
+    call,
+    delegate: { ...delegate, ...options },
+    input,
+    record,
+    followsYes,
+  });
   run.history?.keepResult(compared, { output: withoutMarks(result) });
   return result;
 }
@@ -166,16 +179,19 @@ function makeOptions(run: ToolRun, { delegate, input, record }: DelegateStep): H
 /** Ends the call with the outcome of its record. `miss`: present if it does not count towards `min` of the option `calls`. */
 function endStep(
   run: ToolRun,
-  { call, delegate, record }: DelegateStep,
+  { call, delegate, record, followsYes }: DelegateStep,
   miss: Pick<IncompleteCall, 'reason' | 'isRefused' | 'isCutOff'> | undefined,
 ): void {
   const { name, requested, rights } = call;
-  const outcome = record && classifyDelegateCall(delegate.agent, record, delegate.firstTry);
+  const found = record && classifyDelegateCall(delegate.agent, record, delegate.firstTry);
+  const outcome = found?.kind === 'unanswered' ? { ...found, shownInput: showInput(call.input) } : found;
   const facts = omitUndefined({
+    followsYes,
     warnings: record?.warnings,
     hasOnlyRead: isGuardedWrite(rights) ? record?.onlyReads : undefined,
   });
-  const incomplete = miss && { name, requested, mayHaveEffect: !record?.noEffect, ...miss };
+  const mayHaveEffect = !record?.noEffect && !(outcome && isInDoubt(outcome));
+  const incomplete = miss && { name, requested, mayHaveEffect, ...miss };
   endCall(run, call, outcome && { outcome, hasRun: true, ...facts }, incomplete);
 }
 

@@ -1,7 +1,7 @@
 /** Classifies the call of a delegate, and decides what a second call could repeat. */
 import { isModelAgent } from '../../activities/definition/model-agent-mark';
 import type { CallOutcome, LeftEffect } from '../../core/delegation/call-outcome';
-import { classifyStep } from '../../core/delegation/classify-step';
+import { classifyStep, hasLostReply } from '../../core/delegation/classify-step';
 import type { CallRecord } from '../../core/delegation/types';
 import { assertNever } from '../../core/values/json';
 import { type Delegate, isAgent } from './delegates';
@@ -17,6 +17,15 @@ export function classifyDelegateCall(
   record: CallRecord,
   firstTry: string | undefined,
 ): CallOutcome | undefined {
+  if (isAgent(agent) && !isModelAgent(agent) && hasLostReply(record)) {
+    // Cadre retries such an agent itself, so its effects must already be safe to repeat.
+    const isRetried = agent.resolvedPolicy.retry.maximumAttempts !== 1;
+    return {
+      kind: 'unanswered',
+      ...(keepsKey(agent) && { key: firstTry ?? record.id }),
+      ...(isRetried && { hasReadKey: true }),
+    };
+  }
   const outcome = classifyStep(record);
   if (outcome === undefined) return undefined;
   switch (outcome.kind) {
@@ -24,7 +33,11 @@ export function classifyDelegateCall(
     case 'idle':
       return outcome;
     case 'unfinished':
-      return { ...outcome, effect: findReportedEffect(record) };
+      return {
+        ...outcome,
+        effect: findReportedEffect(record),
+        ...(record.reports?.listed.some(({ unanswered }) => unanswered) && { hasUnanswered: true }),
+      };
     case 'failed':
     case 'denied':
       return {

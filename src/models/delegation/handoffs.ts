@@ -81,11 +81,13 @@ export class Handoffs {
     const handoffLimit = place === undefined || hasBegun ? undefined : run.attempt.handoffLimit;
     const maxSteps = this.hasDefaultSteps ? undefined : this.transcript.state.maxSteps;
     const error = handoffLimit && findTooManyHandoffs(handoffLimit, maxSteps, run.agent, agent.name);
+    const { waited } = call.admission;
     const verdict = passGate(run, {
       ...announceHandoff(call.name, agent),
       rights: call.rights.granted,
       requested: call.requested,
       hasBegun,
+      history: waited && run.history?.readForHandoff(call.name, call.rights, waited),
       limit: place === undefined ? undefined : delegation?.expectLimit(place),
       isCircle: error === undefined && handoffLimit?.agents?.includes(agent.name) && !this.hasWorked(),
     });

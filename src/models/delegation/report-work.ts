@@ -1,9 +1,8 @@
 /** Decides how a delegate's conversation may end, and reports that ending. The facts are in the transcript, so all attempts report the same. */
-import type { AttemptState } from '../../activities/attempt/attempt-state';
 import { type NoWrites, addCounts, hasUnfinishedCalls, limitCounts } from '../../core/delegation/work-report';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { StopReason } from '../../core/thread/stop-reason';
-import type { LoopState } from '../../storage/transcript/entries';
+import { listOpenCalls } from '../gate/unknown-outcome-rule';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';
 import type { AnswerEnding, LoopEnd } from '../loop/loop-end';
 import type { Conversing, StepTranscript } from '../loop/transcript';
@@ -42,16 +41,17 @@ export class DelegateEnding implements AnswerEnding {
 
 /** Adds the ending of a conversation to its attempt, unless it is clean. `matters`: true for a write tool or a delegate. */
 export function reportWork(
-  attempt: AttemptState,
-  { calls = [], cutOff, hasUncountedCalls, isUnfinished, isPartlyDone, isUncertain }: LoopState,
+  { attempt, transcript, tools }: Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'>,
   isSilent: boolean,
   matters: (tool: string) => boolean,
 ): void {
+  const { calls = [], cutOff, hasUncountedCalls, isUnfinished, isPartlyDone, isUncertain } = transcript.state;
   // The call of an undeclared tool may be a misspelled write.
   const hasFailed = calls.some(
     (one) => hasUnfinishedCalls(one) && (one.name === undefined || matters(one.name)),
   );
   if (cutOff === undefined && !isSilent && !hasFailed && !isUnfinished) return;
+  const hasUnanswered = listOpenCalls(tools.history?.listEnded() ?? []).some((call) => !call.isTolerated);
   // Code that calls `act` can have several conversations.
   const before = attempt.report;
   attempt.report = {
@@ -63,6 +63,7 @@ export function reportWork(
       unfinished: isUnfinished,
       partlyDone: isUnfinished && isPartlyDone,
       uncertain: isUnfinished && isUncertain,
+      unanswered: hasUnanswered ? isUnfinished : undefined,
     }),
     ...(isSilent && { silent: true }),
     calls: limitCounts(addCounts(before?.calls ?? [], calls)),

@@ -1,11 +1,10 @@
 /**
- * The calls before a new one: those of the turns that this turn replaces, of the agents that have handed the
+ * The calls before a new one: those that the step inherits from other turns, of the agents that have handed the
  * conversation over, of earlier answers, and of the same answer. All come from records.
  */
 import type { ModelMessage } from 'ai';
-import type { CallOutcome } from '../../core/delegation/call-outcome';
 import type { ReplacedWrite } from '../../core/thread/replaced-write';
-import { assertNever, valueAt } from '../../core/values/json';
+import { valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { LoopState } from '../../storage/transcript/entries';
 import { decodeOutcome } from '../../storage/transcript/stored-call';
@@ -16,11 +15,13 @@ import type { CallLog, SettledCall } from '../loop/call-log';
 import { type RightsResolver, type CallRights, isGuardedWrite } from '../tools/call-rights';
 import type { RecordedOutput, ToolWorkspace } from '../tools/tool-types';
 import { type HandedEntry, type HandedHistory, selectForHandoff } from './handed-history';
+import { toInheritedCall } from './inherited-writes';
 import type { EarlierCall, History } from './types';
 import { hashInput, isToolCallKey, mayHaveChanged } from './writes';
 
 export interface HistorySource {
   readonly transcript: { readonly messages: readonly ModelMessage[]; readonly state: LoopState };
+  /** The unanswered writes of the previous turn, and the writes of the turns that this one replaces. */
   readonly replacedWrites: readonly ReplacedWrite[];
   /** The calls of the agents that have handed the conversation over. */
   readonly handed: readonly HandedEntry[];
@@ -43,11 +44,16 @@ export interface ComparedCall {
   readonly name: string;
   readonly input: unknown;
   readonly identity: string;
+  /** See {@link ReplacedWrite.callee}. */
+  readonly callee: string;
   readonly rights: CallRights;
 }
 
 /** A completed write that equals no other call. */
 const OTHER_WRITE: EarlierCall = { input: '', outcome: { kind: 'completed' }, isWrite: true };
+
+/** Differs from the hash of every input. */
+const NEW_INPUT = 'new';
 
 export class CallHistory {
   /** The results that this attempt has delivered, by the tool's name and the input's hash. `answer`: as in the log. */
@@ -65,18 +71,20 @@ export class CallHistory {
     return isGuardedWrite(rights) && this.source.parallelWrites !== true;
   }
 
-  /** Returns one history per earlier call that a new call of a tool could equal. In each, another write has followed. */
+  /**
+   * Returns one history per earlier call that a new call of a tool could equal. In each, another write has followed. The
+   * last history is that of a call which equals none.
+   */
   listWorstCases(name: string): History[] {
-    if (!isGuardedWrite(this.source.rights.resolveTool(name))) return [];
-    const replaced = this.source.replacedWrites.map((write) => ({ ...toReplacedCall(write), name }));
-    const calls = [...replaced, ...this.listEnded().filter((call) => call.name === name)];
-    return calls.map((call) => ({
-      isWrite: true,
-      input: call.input,
-      calls: [call, OTHER_WRITE],
-      waited: [],
-      messageAt: 0,
-    }));
+    const rights = this.source.rights.resolveTool(name);
+    if (!isGuardedWrite(rights)) return [];
+    const replaced = this.source.replacedWrites.map((write) => ({ ...toInheritedCall(write), name }));
+    const calls = [...replaced, ...this.listEnded()];
+    const common = { isWrite: true, isOwnData: rights.writes !== 'outside', waited: [], messageAt: 0 };
+    const equal = calls
+      .filter((call) => call.name === name)
+      .map((call) => ({ ...common, input: call.input, calls: [call, OTHER_WRITE] }));
+    return [...equal, { ...common, input: NEW_INPUT, calls }];
   }
 
   /** Returns true if a write of this turn has made the results of the replaced turns stale. A delegate cannot see that write. */
@@ -85,12 +93,13 @@ export class CallHistory {
     return length > 0 && calls.slice(length).some(mayHaveChanged);
   }
 
-  read({ name, input, identity, rights }: ComparedCall, waited: readonly EarlierCall[]): History {
+  read({ name, input, identity, callee, rights }: ComparedCall, waited: readonly EarlierCall[]): History {
     const hash = hashInput(input);
     const workspace = this.tools.workspace?.version.artifact;
     const replaced = this.source.replacedWrites.map(
       (write): EarlierCall => ({
-        ...toReplacedCall(write),
+        ...toInheritedCall(write),
+        ...(write.callee === callee && { name }),
         ...(write.identity === identity && { name, input: hash }),
         ...omitUndefined({ workspace }),
       }),
@@ -100,6 +109,7 @@ export class CallHistory {
     const { messageAt } = this.source.transcript.state;
     return {
       isWrite: isGuardedWrite(rights),
+      isOwnData: rights.writes !== 'outside',
       input: hash,
       workspace,
       calls: inherited.concat(this.listOwn(), waited),
@@ -108,9 +118,15 @@ export class CallHistory {
     };
   }
 
+  /** Returns the history of a handoff, which is no write and equals no call. */
+  readForHandoff(name: string, rights: CallRights, waited: readonly EarlierCall[]): History {
+    const history = this.read({ name, input: null, identity: '', callee: '', rights }, waited);
+    return { ...history, input: NEW_INPUT };
+  }
+
   /** Also drops the results that a later answer has made stale. No call reuses those, and they may have pictures. */
   keepResult(
-    { name, input, rights }: Omit<ComparedCall, 'identity'>,
+    { name, input, rights }: Omit<ComparedCall, 'identity' | 'callee'>,
     { output, modelOutput }: RecordedOutput,
   ): void {
     if (!isGuardedWrite(rights)) return;
@@ -136,11 +152,23 @@ export class CallHistory {
 
   listHanded(): EarlierCall[] {
     const { agent, workspace } = this.tools;
-    return this.source.handed.map(({ agent: caller, name, input, isWrite, key, ...stored }): EarlierCall => {
+    return this.source.handed.map((entry): EarlierCall => {
+      const {
+        agent: caller,
+        name,
+        input,
+        isWrite,
+        isTolerated,
+        followsYes,
+        key,
+        hasReadKey,
+        ...stored
+      } = entry;
       // A tool of one agent may have the name of another agent's delegate.
       const isOfSameKind = key !== undefined && isToolCallKey(key) !== this.source.isDelegate(name);
       const kept = omitUndefined({
         key: isOfSameKind ? key : undefined,
+        hasReadKey: isOfSameKind || key === undefined ? hasReadKey : undefined,
       });
       return {
         name,
@@ -151,6 +179,8 @@ export class CallHistory {
         ...omitUndefined({
           workspace: workspace?.version.artifact,
           isOfOtherAgent: caller !== agent || undefined,
+          isTolerated,
+          followsYes,
         }),
       };
     });
@@ -187,7 +217,7 @@ export class CallHistory {
 
 /** Returns a call of the log as the gate sees it. */
 export function toEarlierCall(call: SettledCall & { readonly answer?: number }): EarlierCall {
-  const { name, input, outcome, answer, workspace, rights, hasOnlyRead } = call;
+  const { name, input, outcome, answer, workspace, rights, hasOnlyRead, followsYes } = call;
   const { writes, isDeclared } = rights;
   // All entries have the same fields, and so one shape in V8. That speeds up every scan of the history.
   return {
@@ -196,28 +226,12 @@ export function toEarlierCall(call: SettledCall & { readonly answer?: number }):
     outcome,
     answer,
     workspace,
+    followsYes,
     // An undeclared tool may be a misspelled write.
     isWrite: !isDeclared || (writes !== 'nothing' && !hasOnlyRead),
     writesOutside: !hasOnlyRead && (!isDeclared || writes === 'outside'),
     isTolerated: isDeclared && (rights.isTolerated || writes === 'ownData'),
   };
-}
-
-function toReplacedCall(write: ReplacedWrite): EarlierCall {
-  return { input: '', outcome: decodeReplaced(write), isWrite: true };
-}
-
-function decodeReplaced({ outcome, key }: ReplacedWrite): CallOutcome {
-  switch (outcome) {
-    case 'completed':
-      return { kind: 'completed' };
-    case 'threw':
-      return { kind: 'failed', effect: 'possible', ...omitUndefined({ key }) };
-    case 'unknown':
-      return { kind: 'failed', effect: 'uncertain', ...omitUndefined({ key }) };
-    default:
-      return assertNever(outcome);
-  }
 }
 
 /** After a summary, the messages that it replaces may be missing. */

@@ -14,13 +14,15 @@ import { askByApproval } from './approval-rule';
 import { refuseByCalls } from './calls-rule';
 import { refuseAtLimit } from './limit-rule';
 import { guardPartialWork } from './partial-work-rule';
+import { askAfterRegenerate } from './regenerate-rule';
 import { askInFork, askInReplacement, reuseInReplacement } from './restart-rules';
 import { applyTrust } from './trust-rule';
 import type { GateFacts, Rule, Ruling, Terms, Verdict } from './types';
-import { guardUnknownOutcome } from './unknown-outcome-rule';
+import { guardUnknownOutcome, parkInterruptedWrite } from './unknown-outcome-rule';
 import { guardEqualWrite, refuseAfterFailure, refuseAfterNo } from './write-rules';
 
 const RULES: readonly Rule[] = [
+  parkInterruptedWrite,
   guardUnknownOutcome,
   applyTrust,
   guardAddress,
@@ -31,6 +33,7 @@ const RULES: readonly Rule[] = [
   guardEqualWrite,
   guardPartialWork,
   refuseAfterFailure,
+  askAfterRegenerate,
   askInFork,
   askInReplacement,
   askByApproval,

@@ -20,6 +20,9 @@ export interface HandedEntry extends StoredOutcome {
   readonly input: string;
   readonly isWrite: boolean;
   readonly agent?: string | undefined;
+  /** Present for an unanswered write whose failure the program tolerates. */
+  readonly isTolerated?: true;
+  readonly followsYes?: true;
 }
 
 /** The calls of the agents that have had the conversation, and those of the agent that hands it over. */
@@ -39,12 +42,13 @@ const CALLS_IN_STATE = 25;
 /** Returns the calls that the next agent must know. `messageAt`: the number of calls before a person's latest message. */
 export function selectForHandoff(calls: readonly EarlierCall[], agent: string, messageAt = 0): HandedEntry[] {
   return calls.flatMap((call, index): HandedEntry[] => {
-    const { name, input, isWrite } = call;
+    const { name, input, isWrite, followsYes } = call;
     const passed = passOn(call.outcome, index < messageAt);
     if (name === undefined || !(passed.kind === 'denied' || mayHaveChanged(call))) return [];
     // The next agent needs no other flags. The fields keep their order, because the history is named by its hash.
     const { outcome, isDenied, key, lasting, isUnanswered, ...flags } = encodeOutcome(passed);
-    const { hasOpenWork, isPartlyDone, isUncertain, hasUsedOnce } = flags;
+    const { hasOpenWork, isPartlyDone, isUncertain, hasUsedOnce, hasReadKey, hasUnanswered, shownInput } =
+      flags;
     const kept = {
       isDenied,
       key,
@@ -54,6 +58,11 @@ export function selectForHandoff(calls: readonly EarlierCall[], agent: string, m
       isPartlyDone,
       isUncertain,
       hasUsedOnce,
+      hasReadKey,
+      hasUnanswered,
+      shownInput,
+      isTolerated: ((isUnanswered ?? hasUnanswered) && call.isTolerated) || undefined,
+      followsYes,
     };
     return [{ name, input, outcome, isWrite, agent, ...omitUndefined(kept) }];
   });
@@ -65,7 +74,12 @@ function passOn(outcome: CallOutcome, isBeforeMessage: boolean): CallOutcome {
   if (outcome.kind === 'denied' && isBeforeMessage) return { ...outcome, kind: 'refused' };
   // The effects of `once` belong to one step, so a second try in another step would repeat them.
   if (outcome.kind === 'failed' && outcome.hasUsedOnce) return { ...outcome, effect: 'uncertain' };
-  return outcome;
+  return outcome.kind === 'unanswered' && outcome.hasUsedOnce ? withoutProtection(outcome) : outcome;
+}
+
+function withoutProtection<Outcome extends { readonly hasReadKey?: true }>(outcome: Outcome): Outcome {
+  const { hasReadKey: _read, ...rest } = outcome;
+  return rest as Outcome;
 }
 
 /** Returns the texts for the task's state. There are none if the history is stored. */
@@ -101,6 +115,7 @@ export async function readHistory(
 /** A history only grows, so each later handoff stores it too. */
 function fitsIntoState({ earlier, own }: HandedHistory): boolean {
   const isPlain = (entry: HandedEntry): boolean => {
+    if (entry.followsYes) return false;
     const outcome = decodeOutcome(entry);
     return outcome.kind === 'completed' || (outcome.kind === 'denied' && outcome.effect === 'none');
   };

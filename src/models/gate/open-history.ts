@@ -5,6 +5,7 @@ import type { PartSetup } from '../part-setup';
 import type { AgentTools } from '../tools/agent-tools';
 import { CallHistory } from './call-history';
 import { readHistory } from './handed-history';
+import { waive } from './inherited-writes';
 
 /** Returns the history by which the gate judges the calls of a model agent. */
 export async function openHistory<Input, Output>(
@@ -13,7 +14,7 @@ export async function openHistory<Input, Output>(
 ): Promise<CallHistory> {
   const { agent, context, transcript, tools } = setup;
   const { delegates, definition } = agent;
-  const replacedWrites = rights.hasWrites ? await readReplacedWrites(setup) : [];
+  const replacedWrites = rights.hasWrites ? await readTurnWrites(setup) : [];
   return new CallHistory(tools, {
     transcript,
     replacedWrites,
@@ -24,12 +25,17 @@ export async function openHistory<Input, Output>(
   });
 }
 
-async function readReplacedWrites<Input, Output>({
+async function readTurnWrites<Input, Output>({
   context,
   turn,
-}: Pick<PartSetup<Input, Output>, 'context' | 'turn'>): Promise<readonly ReplacedWrite[]> {
-  if (turn !== undefined) return turn.replacedWrites;
+  tools,
+}: Pick<PartSetup<Input, Output>, 'context' | 'turn' | 'tools'>): Promise<readonly ReplacedWrite[]> {
+  if (turn !== undefined) return [...turn.unansweredWrites, ...turn.replacedWrites];
   const id = turnOfTask(context.task);
   const start = id === undefined ? undefined : await new TurnRecords(context.artifacts, id).start.read();
-  return start?.kind === 'started' ? (start.replacedWrites ?? []) : [];
+  if (start?.kind !== 'started') return [];
+  const writes = [...(start.state.unansweredWrites ?? []), ...(start.replacedWrites ?? [])];
+  if (!tools.attempt.isReadByModel) return writes;
+  // These writes have held up the call of this delegate, so a person has already decided.
+  return writes.map((write) => (write.unanswered?.isTolerated ? write : waive(write)));
 }

@@ -26,6 +26,7 @@ const OUTCOMES: Record<Refusal['reason'], CallOutcome> = {
   calls: REFUSED,
   size: REFUSED,
   depth: REFUSED,
+  doubt: REFUSED,
   no: { kind: 'denied', effect: 'none' },
   earlierNo: { kind: 'skipped', after: 'no' },
   earlierFailure: { kind: 'skipped', after: 'failure' },
@@ -39,6 +40,7 @@ export function passGate(tools: ToolRun, { requested, reusedKey, ...call }: Gate
   const verdict = decideCall({
     ...call,
     untrusted: readUntrusted(tools),
+    cannotAsk: !tools.trust.asksBeforeWrites,
     allowed: tools.trust.state.allowed,
     count: counter?.findRoom(call.name, requested, reusedKey, isHandoff),
   });

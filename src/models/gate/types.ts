@@ -22,6 +22,8 @@ export interface GateFacts {
   readonly stored?: Terms | undefined;
   /** Present if the model had read untrusted text when it gave its answer. */
   readonly untrusted?: Untrusted | undefined;
+  /** True if the agent cannot ask a person, as in a vote or an undo. */
+  readonly cannotAsk?: boolean | undefined;
   /** The scopes that people have allowed with the answer `always`. */
   readonly allowed?: readonly string[] | undefined;
   /** True if the call sends a web address that a model has written first. */
@@ -44,6 +46,8 @@ export interface GateFacts {
 export interface History {
   /** True if this call counts as a write: a write tool, or a delegate that can write. */
   readonly isWrite: boolean;
+  /** True if it can change only workspaces or memories. */
+  readonly isOwnData?: boolean;
   /** Hash of this call's input. */
   readonly input: string;
   /** The version of the agent's workspace, if it has one. */
@@ -73,6 +77,12 @@ export interface EarlierCall {
   readonly isTolerated?: boolean;
   /** Present if another agent made it before a handoff. Its tool may have only the same name. */
   readonly isOfOtherAgent?: true;
+  /** Present if a person has let it run after an unanswered write. */
+  readonly followsYes?: true | undefined;
+  /** Present for an unanswered write of another step that holds up no other write. */
+  readonly isWaived?: true;
+  /** Present if it may have written in an answer that Regenerate has replaced. */
+  readonly isRegenerated?: true;
 }
 
 export interface Untrusted {
@@ -101,8 +111,19 @@ export type Terms = Omit<BegunTool, keyof ToolNames | 'input'>;
 
 export interface Refusal {
   readonly kind: 'refuse';
-  /** `no`: a person has refused an equal call. `earlierNo`, `earlierFailure`: a write of its answer did not complete. */
-  readonly reason: 'trust' | 'address' | 'calls' | CallLimit | 'no' | 'earlierNo' | 'earlierFailure';
+  /**
+   * `no`: a person has refused an equal call. `earlierNo`, `earlierFailure`: a write of its answer did not complete.
+   * `doubt`: it may repeat an effect, and no person can be asked.
+   */
+  readonly reason:
+    | 'trust'
+    | 'address'
+    | 'calls'
+    | CallLimit
+    | 'no'
+    | 'earlierNo'
+    | 'earlierFailure'
+    | 'doubt';
   /** The sentence for the task's log. */
   readonly rationale: string;
   /** The error that the model gets. */
@@ -127,6 +148,7 @@ export type Ruling =
         | 'unfinishedRepeat'
         | 'partialWork'
         | 'unknownOutcome'
+        | 'regenerated'
         | 'stored';
       readonly terms: Terms;
     };

@@ -1,10 +1,13 @@
 /** The definitions on which the rules for failed, repeated and overlapping calls rest. */
 import { hasWorked, isRepeat, readRemains } from '../../core/delegation/call-outcome';
+import { truncate } from '../../core/text/one-line';
 import { canonicalJson } from '../../core/values/json';
 import type { BegunTool } from '../../storage/transcript/entries';
 import { digest } from '../../util/digest';
 import type { ToolRights } from '../tools/tool-types';
 import type { EarlierCall } from './types';
+
+const SHOWN_INPUT_LENGTH = 1000;
 
 /** Returns true if a tool counts as a write. The trust rule must not use this, because it believes an MCP server. */
 export function countsAsWrite({ effect, readOnlyHint }: ToolRights): boolean {
@@ -14,6 +17,11 @@ export function countsAsWrite({ effect, readOnlyHint }: ToolRights): boolean {
 /** Returns the hash of a call's input. Two calls of an agent are equal if their tools and these hashes are. */
 export function hashInput(input: unknown): string {
   return digest(canonicalJson(input ?? null), 10);
+}
+
+/** Returns the input of an unanswered call as the questions of later writes show it. */
+export function showInput(input: unknown): string {
+  return truncate(canonicalJson(input ?? null), SHOWN_INPUT_LENGTH);
 }
 
 /** Returns true if a call has completed, and may have changed the outside world. */
@@ -30,6 +38,11 @@ export function mayHaveChanged(call: EarlierCall): boolean {
 export function identifyToolCall(agent: string, id: string): string {
   const [hash] = id.split('-');
   return `${agent}/${hash}`;
+}
+
+/** Returns the name that all calls of a tool without `compensate` share. The calls of a step have that of its agent. */
+export function identifyTool(agent: string, tool: string): string {
+  return `${agent}/${tool}`;
 }
 
 /** Like {@link identifyToolCall}, for a delegate or the agent of a tool with `compensate`. */

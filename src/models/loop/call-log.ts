@@ -7,7 +7,7 @@ import { hashInput } from '../gate/writes';
 import { type CallRights, UNKNOWN_RIGHTS } from '../tools/call-rights';
 
 /** The facts about a call that its result for the model does not show. */
-export type CallEnding = Pick<EndedCall, 'outcome' | 'hasRun' | 'hasOnlyRead' | 'warnings'>;
+export type CallEnding = Pick<EndedCall, 'outcome' | 'hasRun' | 'hasOnlyRead' | 'warnings' | 'followsYes'>;
 
 export interface LoggedCall extends EndedCall {
   readonly rights: CallRights;

@@ -85,6 +85,10 @@ export class Turn<Input> {
     return this.start.replacedWrites ?? [];
   }
 
+  get unansweredWrites(): readonly ReplacedWrite[] {
+    return this.start.state.unansweredWrites ?? [];
+  }
+
   /** The version of the workspace after the turn before. */
   get workspace(): StoredFolder | undefined {
     return this.start.state.workspace?.version;

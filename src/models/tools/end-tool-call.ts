@@ -1,11 +1,12 @@
 /** Ends a tool's call with the outcome that its record shows. */
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
-import type { CallOutcome } from '../../core/delegation/call-outcome';
+import { type CallOutcome, isInDoubt } from '../../core/delegation/call-outcome';
 import { type RecordedOutcome, classifyCall, mayHaveEffect } from '../../core/delegation/classify-call';
-import { classifyStep } from '../../core/delegation/classify-step';
-import { assertNever } from '../../core/values/json';
+import { classifyStep, hasLostReply } from '../../core/delegation/classify-step';
+import type { CallRecord } from '../../core/delegation/types';
+import { assertNever, valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { readCallKey } from '../gate/writes';
+import { readCallKey, showInput } from '../gate/writes';
 import { endCall } from './end-call';
 import type { PlannedCall } from './plan-call';
 import type { ToolRun } from './tool-run';
@@ -17,25 +18,36 @@ export function endToolCall(tools: ToolRun, { call, requested, use }: PlannedCal
   const ofRecord = findOutcome(recorded, ran.step ? undefined : readCallKey(tools.context, use));
   if (ofRecord === undefined) return;
   const step = requested && tools.attempt.step?.delegation?.recordAt(requested.place);
-  const ofStep = ran.step && step && classifyStep(step);
+  const ofStep = ran.step && step && classifyToolStep(step);
+  const found = ofStep ?? ofRecord;
+  const outcome = found.kind === 'unanswered' ? { ...found, shownInput: showInput(call.input) } : found;
+  const followsYes = (use.unanswered && mayHaveEffect(recorded)) || undefined;
   const warnings = ofStep && step.warnings;
   // A later attempt gives a logged call the rights of its tool, which are those of a write.
   const hasOnlyRead = use.decided?.effect === 'read' || undefined;
   const reason = ran.limit ? LIMIT_REASONS[ran.limit] : (ran.refusal ?? ran.error);
+  const keepsPlace = mayHaveEffect(recorded) && !isInDoubt(outcome);
   endCall(
     tools,
     call,
-    { outcome: ofStep ?? ofRecord, hasRun: true, ...omitUndefined({ warnings, hasOnlyRead }) },
+    { outcome, hasRun: true, ...omitUndefined({ warnings, hasOnlyRead, followsYes }) },
     reason === undefined
       ? undefined
       : {
           name: call.name,
           requested,
           reason,
-          mayHaveEffect: mayHaveEffect(recorded) && !step?.noEffect && call.rights.effect !== 'read',
+          mayHaveEffect: keepsPlace && !step?.noEffect && call.rights.effect !== 'read',
           isRefused: recorded.kind === 'denied' || recorded.kind === 'expired',
         },
   );
+}
+
+/** A failed step is undone, and its second try gets a new key. That undo can find a lost write by the key that it has read. */
+function classifyToolStep(step: CallRecord): CallOutcome | undefined {
+  if (!hasLostReply(step)) return classifyStep(step);
+  const [details] = [valueAt(step.result, ['failure', 'details'])].flat();
+  return { kind: 'unanswered', ...(valueAt(details, ['hasReadKey']) === true && { hasReadKey: true }) };
 }
 
 /** Returns undefined if the call has not ended. `key`: undefined for a tool with `compensate`, whose step has its effects. */

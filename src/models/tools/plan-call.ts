@@ -9,7 +9,7 @@ import { describeReuse } from '../gate/reuse-result';
 import type { Terms } from '../gate/types';
 import { makeOutcomeUnknown } from '../gate/unknown-outcome-rule';
 import { findKeptKey } from '../gate/write-rules';
-import { countsAsWrite, identifyStepCall, identifyToolCall } from '../gate/writes';
+import { countsAsWrite, identifyStepCall, identifyTool, identifyToolCall } from '../gate/writes';
 import type { RequestedCall } from '../loop/open-step';
 import type { CallRights } from './call-rights';
 import { reachesAnyHost, sendsNewAddress } from './known-addresses';
@@ -70,7 +70,8 @@ export function planCall(
   const identity = call.step
     ? identifyStepCall(call.step.name, input)
     : identifyToolCall(tools.agent, nextId);
-  const compared = { name, input: call.input, identity, rights: admitted.rights };
+  const callee = call.step?.name ?? identifyTool(tools.agent, name);
+  const compared = { name, input: call.input, identity, callee, rights: admitted.rights };
   const history = waited && tools.history?.read(compared, waited);
   const replacedResult = findReplacedResult(tools, call, input, equalBefore);
   const replaced = findReplacedCaller(tools, call) && { hasResult: replacedResult !== undefined };

@@ -5,7 +5,7 @@
 import { jsonBytes } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { QuestionTerms } from '../../storage/transcript/entries';
-import type { Verdict } from '../gate/types';
+import type { Terms, Verdict } from '../gate/types';
 import type { RequestedCall } from '../loop/open-step';
 import { type CallRights, isGuardedWrite } from './call-rights';
 import type { ToolApprovalRequest } from './tool-approval';
@@ -34,13 +34,14 @@ export function makeQuestionTerms(
   });
 }
 
-/** Returns the request with the later writes that the terms name. */
-export function addLaterWrites(
+/** Returns the request with the unanswered and the later writes that the terms name. */
+export function addRelatedCalls(
   tools: ToolRun,
   requested: RequestedCall | undefined,
-  { later }: QuestionTerms,
-  request: ToolApprovalRequest,
+  { later, unanswered }: Terms,
+  own: ToolApprovalRequest,
 ): ToolApprovalRequest {
+  const request = { ...own, ...omitUndefined({ unanswered }) };
   if (requested === undefined || later === undefined) return request;
   const writes = tools.listCallsAfter(requested).filter((_call, index) => later.includes(index));
   let room = INPUTS_MAXIMUM_BYTES - jsonBytes(request);

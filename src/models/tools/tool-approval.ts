@@ -27,6 +27,11 @@ export interface ToolApprovalRequest {
   /** Present if the call asks only because the model has read untrusted text: the origin of that text. */
   readonly untrusted?: string;
   /**
+   * Present if the call asks because the replies of these writes were lost. `input` has up to 1,000 characters of JSON. It
+   * is absent if the write was made inside the delegate `tool`.
+   */
+  readonly unanswered?: readonly { readonly tool: string; readonly input?: string }[];
+  /**
    * The writes that follow in the same answer of the model, with their inputs as it sent them. Absent if there are none.
    * The answer `yes` does not approve them. Inputs beyond 512 KiB in total are left out.
    */

@@ -19,7 +19,8 @@ export function isInsideToolStep(): boolean {
  */
 export function toolContext(options: { readonly toolCallId: string }): ToolContext {
   const context = (options as Partial<ToolOptions> | undefined)?.cadre;
-  if (context?.idempotencyKey !== undefined) return context;
+  // Reading the key would count as its use by the tool.
+  if (context !== undefined && 'idempotencyKey' in Object(context)) return context;
   throw new CadreError(
     'ConfigInvalid',
     "Expected the argument of toolContext() to have Cadre's context, but it has none. Pass the whole second argument of `execute`, and run the tool in a modelAgent, not directly or in streamText",

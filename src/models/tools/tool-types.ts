@@ -7,6 +7,7 @@ import type { Decision } from '../../core/event-log/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
 import type { ScopeFields, TaskScope } from '../../core/task/task-scope';
+import type { LostCall } from '../../core/thread/replaced-write';
 import type { DecidedRights } from '../../storage/transcript/entries';
 import type { ToolApproval } from './tool-approval';
 import type { Stored } from '../../core/values/stored';
@@ -126,8 +127,10 @@ export interface RecordedOutput {
   readonly modelOutputError?: string;
   /** One line of Cadre in square brackets. The model gets it after the result or the error, outside the untrusted marks. */
   readonly note?: string;
-  /** Present if an MCP server did not answer the call, so that it may have had an effect. */
+  /** Present if the reply was lost, so that the call may have had an effect. */
   readonly isUnanswered?: true;
+  /** Present with `isUnanswered` if the tool has read its idempotency key. */
+  readonly hasReadKey?: true;
   /** Present if the tool has thrown after it called `once`. */
   readonly hasUsedOnce?: true;
 }
@@ -166,6 +169,8 @@ export interface ToolRecord extends SourceField, RecordedOutput {
   readonly reused?: true;
   /** Present if the call does not run, because its step would exceed a limit of the task. */
   readonly limit?: CallLimit;
+  /** Present with `isUnanswered`, except in records of 0.8.0. */
+  readonly lostCall?: LostCall;
   readonly decisions?: readonly Decision[];
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;

@@ -12,6 +12,8 @@ export interface EndedCall {
   readonly outcome: CallOutcome;
   /** Present if the call has passed the gate, and has a record or a step. */
   readonly hasRun?: true;
+  /** Present if a person has let the call run after an unanswered write. */
+  readonly followsYes?: true;
   /** Present if no gate has judged the call, so that it may have repeated an equal write. */
   readonly isUngated?: true;
   /** Present for a call that only reads, which is listed because a person has refused it. */

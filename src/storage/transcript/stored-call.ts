@@ -28,6 +28,9 @@ export interface StoredOutcome {
   readonly isPartlyDone?: true;
   readonly hasUsedOnce?: true;
   readonly isReported?: true;
+  readonly hasReadKey?: true;
+  readonly hasUnanswered?: true;
+  readonly shownInput?: string;
   readonly key?: string;
 }
 
@@ -41,12 +44,13 @@ type Flags = Omit<StoredOutcome, 'outcome' | 'hasRun'>;
 
 export function decodeCall(stored: StoredCall): EndedCall {
   const { name, input, answer, hasRun, isGated, isRead, hasOnlyRead, workspace, warnings } = stored;
-  const { isOpen, excerpt } = stored;
+  const { isOpen, excerpt, followsYes } = stored;
   const isUngated = (!isGated && !isRead) || undefined;
   return {
     input,
     answer,
     outcome: decodeOutcome(stored),
+    ...omitUndefined({ followsYes }),
     ...omitUndefined({ name, hasRun, isUngated, isRead, hasOnlyRead, workspace, warnings, isOpen, excerpt }),
   };
 }
@@ -68,6 +72,7 @@ export function encodeCall(call: EndedCall): StoredCall {
     ...omitUndefined({ workspace, hasRun, isUnanswered, isRepeat, isReused, isExpired, lasting, isIdle }),
     ...omitUndefined({ warnings, hasOpenWork, isPartlyDone, isUncertain, hasOnlyRead }),
     ...last,
+    ...omitUndefined({ followsYes: call.followsYes }),
     outcome,
     ...omitUndefined({ isDenied, isSkipped, isOpen, excerpt }),
   };
@@ -76,8 +81,7 @@ export function encodeCall(call: EndedCall): StoredCall {
 export function decodeOutcome(stored: StoredOutcome): CallOutcome {
   switch (stored.outcome) {
     case 'done':
-      if (!stored.hasOpenWork) return decodeSuccess(stored);
-      return { kind: 'unfinished', isIdle: stored.isIdle === true, effect: decodeEffect(stored) };
+      return stored.hasOpenWork ? decodeUnfinished(stored) : decodeSuccess(stored);
     case 'failed':
       return decodeFailure(stored);
     case 'refused':
@@ -95,9 +99,15 @@ function decodeSuccess({ isRepeat, isReused, isIdle }: Flags): Success {
   return { kind: isIdle ? 'idle' : 'completed' };
 }
 
+function decodeUnfinished(stored: Flags): CallOutcome {
+  const { isIdle = false, hasUnanswered } = stored;
+  return { kind: 'unfinished', isIdle, effect: decodeEffect(stored), ...omitUndefined({ hasUnanswered }) };
+}
+
 function decodeFailure(stored: StoredOutcome): CallOutcome {
-  const { hasRun, isUnanswered, hasUsedOnce, isReported, key } = stored;
-  if (isUnanswered) return { kind: 'unanswered', ...omitUndefined({ key }) };
+  const { hasRun, isUnanswered, hasUsedOnce, isReported, hasReadKey, shownInput, key } = stored;
+  if (isUnanswered)
+    return { kind: 'unanswered', ...omitUndefined({ key, hasReadKey, hasUsedOnce, shownInput }) };
   const remains = decodeRemains(stored);
   // A handoff leaves `hasRun` out, but passes a failure on only if it has an effect.
   if (!hasRun && remains.effect === 'none') return { kind: 'invalid' };
@@ -134,7 +144,12 @@ function encodeFlags(outcome: CallOutcome): Flags {
     case 'reused':
       return outcome.from === 'equalCall' ? { isRepeat: true } : { isReused: true };
     case 'unfinished':
-      return { ...(outcome.isIdle && { isIdle: true }), hasOpenWork: true, ...encodeEffect(outcome.effect) };
+      return {
+        ...(outcome.isIdle && { isIdle: true }),
+        hasOpenWork: true,
+        ...encodeEffect(outcome.effect),
+        ...omitUndefined({ hasUnanswered: outcome.hasUnanswered }),
+      };
     case 'failed': {
       const { returned, hasUsedOnce, isReported } = outcome;
       return {
@@ -143,8 +158,14 @@ function encodeFlags(outcome: CallOutcome): Flags {
         ...omitUndefined({ hasUsedOnce, isReported }),
       };
     }
-    case 'unanswered':
-      return { isUnanswered: true, ...encodeRemains({ ...outcome, effect: 'possible' }) };
+    case 'unanswered': {
+      const { hasReadKey, hasUsedOnce, shownInput } = outcome;
+      return {
+        isUnanswered: true,
+        ...encodeRemains({ ...outcome, effect: 'possible' }),
+        ...omitUndefined({ hasReadKey, hasUsedOnce, shownInput }),
+      };
+    }
     case 'denied':
       return { ...encodeRemains(outcome), isDenied: true };
     case 'expired':

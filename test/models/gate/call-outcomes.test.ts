@@ -192,7 +192,7 @@ test.each<[string, string, Partial<GateFacts>, boolean]>([
 ])('the gate knows whether %s may ask after %s', (_title, form, facts, expected) => {
   const { tools } = openAgent([FORMS[form] as StoredCall]);
   const call = { kind: 'tool', name: 'pay', rights: {}, ...facts } as const;
-  expect(mayAsk({ ...tools, trust: { hasReadUntrusted: false } } as never, call)).toBe(expected);
+  expect(mayAsk({ ...tools, trust: { hasReadUntrusted: false, state: {} } } as never, call)).toBe(expected);
 });
 
 test.each<[string, object, object, true | undefined]>([

@@ -19,6 +19,8 @@ const OTHER: EarlierCall = { ...SAME, input: 'other' };
 const MCP = { rights: { hasNoKey: true, repeatable: true } } as const;
 const KILLED = { hasBegun: true, isInterrupted: true };
 const UNANSWERED = { outcome: { kind: 'unanswered' } } as const;
+const LOST: EarlierCall = { ...OTHER, ...UNANSWERED };
+const REGENERATED: EarlierCall = { ...OTHER, isRegenerated: true };
 const UNDONE = { outcome: { kind: 'failed', effect: 'none' } } as const;
 const UNCERTAIN = { outcome: { kind: 'failed', effect: 'uncertain' } } as const;
 const OPEN_WORK = { outcome: { kind: 'unfinished', isIdle: false, effect: 'none' } } as const;
@@ -93,13 +95,20 @@ const ROWS: Row[] = [
     'ask unknownOutcome',
   ],
   ['the same write, once it has completed', { ...MCP, ...after([{ ...SAME, ...UNANSWERED }, SAME]) }, 'run'],
-  ['an MCP write after another unanswered one', { ...MCP, ...after([{ ...OTHER, ...UNANSWERED }]) }, 'run'],
+  ['a write after another unanswered one', after([LOST]), 'ask unknownOutcome'],
+  ['that write if no person can be asked', { ...after([LOST]), cannotAsk: true }, 'refuse doubt'],
+  ['that write if it is allowed', { ...after([LOST]), ...ALLOWED }, 'ask unknownOutcome'],
+  ['that write once it has begun', { ...after([LOST]), hasBegun: true }, 'run'],
+  ['that write in a workspace', after([LOST], [], { isOwnData: true }), 'run'],
+  ['a write with another input after Regenerate', after([REGENERATED]), 'ask regenerated'],
+  ['that input if it is allowed', { ...after([REGENERATED]), ...ALLOWED }, 'ask regenerated'],
+  ['that input if it is repeatable', { ...after([REGENERATED]), rights: { repeatable: true } }, 'run'],
   [
     'an MCP write that a replaced turn has left unknown',
     { ...MCP, ...after([{ ...SAME, ...UNCERTAIN }]) },
     'ask unknownOutcome',
   ],
-  ['on, an unanswered off, and on', after([SAME, { ...OTHER, ...UNANSWERED }]), 'ask repeat'],
+  ['on, an unanswered off, and on', after([SAME, { ...OTHER, ...UNANSWERED }]), 'ask unknownOutcome'],
 
   ["a fork's write", { wasUsedBeforeFork: true }, 'ask fork', { asks: 'always', mayRepeat: true }],
   ["a fork's read", { wasUsedBeforeFork: true, ...READ }, 'run'],

@@ -12,7 +12,7 @@ import { RemoteBrowser, breakStream } from './remote-browser';
 const model = modelOfFile();
 const remote = new RemoteBrowser();
 const hang = (): void => undefined;
-const UNANSWERED = expect.stringContaining('An equal call got no answer from its MCP server');
+const UNANSWERED = expect.stringContaining('An earlier write of browser_buy got no answer');
 const PARKED = expect.stringContaining('It is unknown whether the MCP tool browser_buy had its effect');
 
 function makeShop(

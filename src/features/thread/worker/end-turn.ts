@@ -28,6 +28,7 @@ import { hasStepsToUndo } from '../../undo/client/task-undo';
 import type { TurnDependencies } from './dependencies';
 import { type EndedTask, type Speaker, type TurnReport, readSpeakers, reportAnswer } from './turn-report';
 import { endUnanswered } from './notice-turns';
+import { listUnansweredWrites } from './replaced-writes';
 import { startTurnHook } from './start-turn-hook';
 import { WITHDRAWN } from '../../../core/thread/turn-task';
 import { reportFailure, reportLoss } from './failure-report';
@@ -83,8 +84,9 @@ export async function endTurn(
     throw error;
   });
   const transcript = new Transcript(artifacts, start.key);
-  const [shown, appended] = await Promise.all([
+  const [shown, unanswered, appended] = await Promise.all([
     storeShownParts(records, report),
+    listUnansweredWrites(task, dependencies).catch(ignoreLostRecords),
     appendExchange(
       artifacts,
       start.key,
@@ -108,9 +110,12 @@ export async function endTurn(
   for (;;) {
     const notes = new ConversationNotes(artifacts, start.key, before);
     await notes.addEnded(task, keepsWork(report.outcome));
+    // The user has not written since the turn before a notice.
+    const unansweredWrites = [...((notice && before.unansweredWrites) ?? []), ...unanswered];
     const state = {
       ...nextState(turn, before, history, task, report),
       ...omitUndefined({ conversationNotes: notes.toField() }),
+      ...(unansweredWrites.length > 0 && { unansweredWrites }),
     };
     const { failedUntrusted: untrusted } = report;
     // Only an entry in its usual place can be found from the turn's records.
@@ -134,6 +139,12 @@ export async function endTurn(
     keptNotices = undefined;
     history = await appendExchange(artifacts, start.key, before.history, report.exchange);
   }
+}
+
+/** A turn must end even if its records are missing or damaged. */
+function ignoreLostRecords(error: unknown): [] {
+  if (isCadreError(error) && (error.type === 'ArtifactMissing' || !error.retryable)) return [];
+  throw error;
 }
 
 function isUndoable(task: TaskState): boolean {

@@ -1,7 +1,7 @@
-/** Lists the writes that stay from the turns that a new one replaces, so that the gate does not let it repeat them. */
-import { classifyCall } from '../../../core/delegation/classify-call';
+/** Lists the writes that a new turn must not repeat: those of the turns that it replaces, and unanswered ones. */
 import { type TaskEffect, listEffects } from '../../../client/task/effects';
 import { callersOf } from '../../../core/delegation/call-tree';
+import { isLostReply } from '../../../core/errors/lost-reply';
 import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
 import { isToolAgentName } from '../../../core/naming/tool-agent';
 import type { Step } from '../../../core/task/plan';
@@ -9,7 +9,9 @@ import type { EndedTurn } from '../../../core/thread/records';
 import type { ReplacedWrite } from '../../../core/thread/replaced-write';
 import { assertNever, jsonBytes, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { identifyStepCall, identifyToolCall, makeToolCallKey } from '../../../models/gate/writes';
+import { describeToolWrite, markSettled, pickResult } from '../../../models/gate/inherited-writes';
+import { hashInput, identifyStepCall, showInput } from '../../../models/gate/writes';
+import type { ToolRecord } from '../../../models/tools/tool-types';
 import { load } from '../../../storage/stored-values';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readTurnState } from '../client/turn-effects';
@@ -19,23 +21,44 @@ const READS_AT_ONCE = 8;
 const RESULT_MAXIMUM_BYTES = 16 * 1024;
 /** Only the latest writes can be reused, so only they keep their results. */
 const RESULTS_MAXIMUM = 20;
+const UNANSWERED_MAXIMUM = 50;
 
-/** Returns the writes in the order of their calls. `undoing`: the turns whose undo has been requested. */
+/**
+ * Returns the writes in the order of their calls. `undoing`: the turns whose undo has been requested. `isRegenerate`: true
+ * if the new turn answers the same message again.
+ */
 export async function listReplacedWrites(
   replaced: readonly EndedTurn[],
-  undoing: readonly string[],
+  { undoing, isRegenerate }: { readonly undoing: readonly string[]; readonly isRegenerate: boolean },
   dependencies: TurnDependencies,
 ): Promise<ReplacedWrite[]> {
   const ofTurns = await mapConcurrently(replaced, READS_AT_ONCE, async ({ turn }) => {
     const state = await readTurnState(dependencies.temporal, turn, undoing.includes(turn));
     return state === undefined ? [] : readWrites(state, dependencies);
   });
-  const writes = ofTurns.flat();
+  const writes = markSettled(ofTurns.flat()).map(
+    (write): ReplacedWrite =>
+      isRegenerate && write.outcome !== 'threw' ? { ...write, isRegenerated: true } : write,
+  );
   return writes.map(({ result, ...write }, index) => {
     const isKept =
       result && index >= writes.length - RESULTS_MAXIMUM && jsonBytes(result) <= RESULT_MAXIMUM_BYTES;
     return isKept ? { ...write, result } : write;
   });
+}
+
+/** Returns the writes of an ended turn whose replies were lost, unless an equal call or a person has settled them. */
+export async function listUnansweredWrites(
+  state: TaskState,
+  dependencies: TurnDependencies,
+): Promise<ReplacedWrite[]> {
+  // A step with a failed write has a report, so a clean turn costs no reads.
+  const isClean = Object.values(state.steps).every(
+    (step) => step.kind === 'completed' && !step.report && !step.dismissed,
+  );
+  if (isClean && !state.failures?.length) return [];
+  const writes = markSettled(await readWrites(state, dependencies));
+  return writes.filter(({ unanswered }) => unanswered && !unanswered.isWaived).slice(-UNANSWERED_MAXIMUM);
 }
 
 async function readWrites(state: TaskState, dependencies: TurnDependencies): Promise<ReplacedWrite[]> {
@@ -55,58 +78,47 @@ async function describeWrite(
   effect: TaskEffect,
   { artifacts, agents }: TurnDependencies,
 ): Promise<ReplacedWrite | undefined> {
-  const outcome = judgeOutcome(state, effect);
   if (effect.kind === 'tool') {
     const { agent, target, journal, entry } = effect;
     if (target !== 'outside' || entry.use === undefined) return undefined;
-    const record = (await journal.recall(entry.call))?.result;
-    const key = entry.use.key ?? makeToolCallKey(journal.action, entry.use.id);
-    // The key protects neither a call that an MCP server has not answered, nor the effects of `once` in another turn.
-    const recorded = classifyCall({ result: record });
-    const isUnknown = recorded.kind === 'unanswered' || (recorded.kind === 'failed' && recorded.hasUsedOnce);
-    return {
-      identity: identifyToolCall(agent, entry.use.id),
-      outcome: isUnknown ? 'unknown' : outcome,
-      ...(outcome === 'completed' ? { result: pickResult(record) } : { key }),
-    };
+    const record = (await journal.recall(entry.call))?.result as ToolRecord | undefined;
+    return describeToolWrite({ agent, action: journal.action, name: entry.name, use: entry.use, record });
   }
   const step = planStep(state, effect.step) as Step;
   if (step.call?.place === undefined || agents.get(effect.agent)?.effect === 'read') return undefined;
   const now = stepState(state, step.id);
   const input = step.storedInput ? await load(artifacts, step.storedInput) : step.input;
   const output = now.kind === 'completed' ? await load(artifacts, now.output) : undefined;
-  const called = step.agent ?? effect.agent;
+  const callee = step.agent ?? effect.agent;
+  const outcome = judgeOutcome(state, effect);
   // The step of a tool with `compensate` wraps the tool's input and output.
-  if (isToolAgentName(called))
+  if (isToolAgentName(callee))
     return {
-      identity: identifyStepCall(called, valueAt(input, ['input'])),
+      identity: identifyStepCall(callee, valueAt(input, ['input'])),
+      callee,
       outcome,
       result: pickResult(output),
     };
-  return { identity: identifyStepCall(called, input), outcome, result: { output } };
+  const write = { identity: identifyStepCall(callee, input), callee, outcome };
+  if (now.kind !== 'failed' || effect.undo !== 'none' || !isLostReply(now.failure))
+    return { ...write, result: { output } };
+  const lost = { name: callee, shownInput: showInput(input), hash: hashInput(input) };
+  return { ...write, unanswered: { ...lost, ...omitUndefined({ isTolerated: step.call.returnsFailure }) } };
 }
 
-function judgeOutcome(state: TaskState, { kind, outcome, undo }: TaskEffect): ReplacedWrite['outcome'] {
+function judgeOutcome(state: TaskState, { outcome, undo }: TaskEffect): ReplacedWrite['outcome'] {
   if (state.takenBack && undo === 'undoable') return 'unknown';
   switch (outcome) {
     case 'completed':
       return 'completed';
+    // A step gets a new key, so its service could not recognise a second try.
     case 'threw':
-      // A step gets a new key, so its service could not recognise a second try.
-      return kind === 'tool' ? 'threw' : 'unknown';
     case 'interrupted':
     case 'running':
       return 'unknown';
     default:
       return assertNever(outcome);
   }
-}
-
-function pickResult(record: unknown): object {
-  return omitUndefined({
-    output: valueAt(record, ['output']),
-    modelOutput: valueAt(record, ['modelOutput']),
-  });
 }
 
 /** Returns a text that sorts like the calls: the positions of the effect and its callers in their conversations. */

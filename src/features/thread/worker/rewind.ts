@@ -9,7 +9,13 @@
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { LEFT_THREAD_MEMO } from '../../../core/naming/names';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { type ChatMessage, NEW_THREAD, type SentText, type ThreadState } from '../../../core/thread/records';
+import {
+  type ChatMessage,
+  type EndedTurn,
+  NEW_THREAD,
+  type SentText,
+  type ThreadState,
+} from '../../../core/thread/records';
 import { appendExchange } from '../../../storage/thread/history-blocks';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { untrusted } from '../../../util/untrusted';
@@ -80,7 +86,9 @@ export async function rewind(
   const isTooLate = toUndo.some((entry) => expired.includes(entry.turn) && !entry.messages[0]?.imported);
   const shown = withoutHiddenResults(news, agent, dependencies.agents);
   const note = formatNote(shown, { wantsUndo, isTooLate, isUntrusted: isUntrusted !== undefined });
-  const writes = await listReplacedWrites(replaced, Object.keys(informed.undoing ?? {}), dependencies);
+  const undoing = Object.keys(informed.undoing ?? {});
+  const isRegenerate = repeatsMessage(sent, replaced);
+  const writes = await listReplacedWrites(replaced, { undoing, isRegenerate }, dependencies);
   const replacedWrites = writes.length === 0 ? undefined : writes;
   if (note === undefined) return { state, ...omitUndefined({ after, keptNotices, replacedWrites }) };
   const cause =
@@ -100,6 +108,12 @@ export async function rewind(
     state: { ...state, history, ...omitUndefined({ untrusted: isUntrusted }) },
     ...omitUndefined({ after, keptNotices, replacedWrites }),
   };
+}
+
+/** Returns true for Regenerate, and false for an edit. */
+function repeatsMessage({ text, replaces }: SentText, replaced: readonly EndedTurn[]): boolean {
+  const messages = replaced.flatMap((entry) => entry.messages);
+  return messages.findLast(({ role, id }) => role === 'user' && id === replaces)?.text === text;
 }
 
 /** A turn is in the transcript just before its task ends. Until then, its undo would be refused. */

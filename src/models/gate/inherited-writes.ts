@@ -1,0 +1,91 @@
+/** Converts the writes of other steps and turns for the gate: from their records, and into the calls of a history. */
+import type { CallOutcome } from '../../core/delegation/call-outcome';
+import { classifyCall, findEffectOutcome } from '../../core/delegation/classify-call';
+import type { ReplacedWrite } from '../../core/thread/replaced-write';
+import { assertNever, valueAt } from '../../core/values/json';
+import { omitUndefined } from '../../core/values/omit-undefined';
+import type { BegunTool } from '../../storage/transcript/entries';
+import type { ToolRecord } from '../tools/tool-types';
+import type { EarlierCall } from './types';
+import { identifyTool, identifyToolCall, makeToolCallKey } from './writes';
+
+/** A call of a tool without `compensate`, as the journal of the step `action` has it. */
+interface JournalWrite {
+  readonly agent: string;
+  readonly action: string;
+  readonly name: string;
+  readonly use: BegunTool;
+  /** Undefined if the call was interrupted. */
+  readonly record: ToolRecord | undefined;
+}
+
+export function describeToolWrite({ agent, action, name, use, record }: JournalWrite): ReplacedWrite {
+  const recorded = classifyCall(record && { result: record });
+  const names = {
+    identity: identifyToolCall(agent, use.id),
+    callee: identifyTool(agent, name),
+    ...(use.unanswered && { followsYes: true as const }),
+  };
+  if (findEffectOutcome(recorded) === 'completed')
+    return { ...names, outcome: 'completed', result: pickResult(record) };
+  const key = use.key ?? makeToolCallKey(action, use.id);
+  // The key does not protect the effects of `once`, which belong to one step.
+  const isProtected = recorded.kind === 'failed' && !recorded.hasUsedOnce;
+  if (recorded.kind !== 'unanswered') return { ...names, outcome: isProtected ? 'threw' : 'unknown', key };
+  const hasReadKey = recorded.hasUsedOnce ? undefined : recorded.hasReadKey;
+  const unanswered = { name, ...record?.lostCall, ...omitUndefined({ hasReadKey }) };
+  return { ...names, outcome: 'unknown', key, unanswered };
+}
+
+/** Returns the fields that an equal call gets as its result. */
+export function pickResult(record: unknown): object {
+  return omitUndefined({
+    output: valueAt(record, ['output']),
+    modelOutput: valueAt(record, ['modelOutput']),
+  });
+}
+
+/** Marks the unanswered writes that hold up no others, because an equal call has completed or a person has said yes. */
+export function markSettled(writes: readonly ReplacedWrite[]): ReplacedWrite[] {
+  return writes.map((write, index) => {
+    const { unanswered, identity, callee } = write;
+    if (unanswered === undefined) return write;
+    const settles = (later: ReplacedWrite): boolean =>
+      (later.followsYes === true && (!unanswered.isTolerated || later.callee === callee)) ||
+      (later.identity === identity && later.outcome === 'completed');
+    return writes.slice(index + 1).some(settles) ? waive(write) : write;
+  });
+}
+
+export function waive(write: ReplacedWrite): ReplacedWrite {
+  return write.unanswered ? { ...write, unanswered: { ...write.unanswered, isWaived: true } } : write;
+}
+
+/** Returns a write without the name and the input of the call that is compared with it. */
+export function toInheritedCall(write: ReplacedWrite): EarlierCall {
+  const { unanswered, isRegenerated } = write;
+  const { name, hash = '', isTolerated, isWaived } = unanswered ?? {};
+  return {
+    input: hash,
+    outcome: decodeOutcome(write),
+    isWrite: true,
+    ...omitUndefined({ name, isTolerated, isWaived, isRegenerated }),
+  };
+}
+
+function decodeOutcome({ outcome, key, unanswered }: ReplacedWrite): CallOutcome {
+  if (unanswered !== undefined) {
+    const { hasReadKey, shownInput } = unanswered;
+    return { kind: 'unanswered', ...omitUndefined({ key, hasReadKey, shownInput }) };
+  }
+  switch (outcome) {
+    case 'completed':
+      return { kind: 'completed' };
+    case 'threw':
+      return { kind: 'failed', effect: 'possible', ...omitUndefined({ key }) };
+    case 'unknown':
+      return { kind: 'failed', effect: 'uncertain', ...omitUndefined({ key }) };
+    default:
+      return assertNever(outcome);
+  }
+}

@@ -1,0 +1,44 @@
+import { once } from 'node:events';
+import { type RequestListener, createServer } from 'node:http';
+import { errorFields } from '../../src/core/errors/error-fields';
+import { isLostReply } from '../../src/core/errors/lost-reply';
+import { addressOf } from '../../src/testing/loopback';
+
+const make = (fields: object, message = 'Failed'): Error => Object.assign(new Error(message), fields);
+class APIConnectionTimeoutError extends Error {}
+
+test.each<[string, unknown, boolean]>([
+  ['a status of 503', make({ status: 503 }), true],
+  ['a statusCode of 500', make({ statusCode: 500 }), true],
+  ['a response with 504', make({ response: new Response(null, { status: 504 }) }), true],
+  ['a status of 408', make({ status: 408 }), true],
+  ['a status of 402', make({ status: 402 }), false],
+  ['a status of 429', make({ status: 429 }), false],
+  ['a reset in a cause', make({ cause: make({ cause: make({ code: 'ECONNRESET' }) }) }), true],
+  ['a reset in an aggregate', new AggregateError([make({ code: 'ECONNRESET' })]), true],
+  ['an abort', AbortSignal.abort().reason, true],
+  ['a refused connection', make({ code: 'ECONNREFUSED' }), false],
+  ['a timeout before the connection', make({ name: 'ConnectTimeoutError' }), false],
+  ['a timeout that only the message names', make({}, '503 ETIMEDOUT TimeoutError'), false],
+  ['a text', 'ECONNRESET', false],
+])('%s is judged alike as an error and in the failure of a step', (_title, error, expected) => {
+  expect([isLostReply(error), isLostReply(errorFields({ cause: error }))]).toEqual([expected, expected]);
+});
+
+test('the class of an error counts like its name', () => {
+  expect(isLostReply(new APIConnectionTimeoutError())).toBe(true);
+});
+
+test.each<[string, (controller: AbortController) => RequestListener]>([
+  ['closes the socket', () => (request) => request.socket.destroy()],
+  ['does not answer before an abort', (controller) => () => controller.abort()],
+])('fetch has lost the reply of a server that %s', async (_title, makeListener) => {
+  const controller = new AbortController();
+  const server = createServer(makeListener(controller));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const sending = fetch(addressOf(server), { method: 'POST', signal: controller.signal });
+  const error: unknown = await sending.catch((thrown: unknown) => thrown);
+  server.closeAllConnections();
+  await server[Symbol.asyncDispose]();
+  expect(isLostReply(error)).toBe(true);
+});
