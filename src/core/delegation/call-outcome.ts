@@ -23,6 +23,8 @@ export type CallOutcome =
       readonly hasUsedOnce?: true;
       /** Present if the tool has not thrown, and its result only says that it has failed. */
       readonly isReported?: true;
+      /** Present with `isReported` if the tool has read its idempotency key. */
+      readonly hasReadKey?: true;
       /** Present if the call was idle or reused, and its `toModelOutput` has turned the result into an error. */
       readonly returned?: Success;
     } & Remains)
@@ -68,7 +70,7 @@ export interface Remains {
   readonly key?: string;
 }
 
-/** Returns the column of a report in which the call counts. `done`: the model has got a result, and no error. */
+/** Returns the column of a report in which the call counts. `done`: the model has got a result that reports no failure. */
 export function countAs(outcome: CallOutcome): CountedOutcome {
   switch (outcome.kind) {
     case 'completed':
@@ -143,7 +145,7 @@ export function hasFailedWithEffect(outcome: CallOutcome): boolean {
  * under `max` of the option `calls`, which would fail the step and undo its task while the write may stand.
  */
 export function isInDoubt(outcome: CallOutcome): boolean {
-  return outcome.kind === 'unanswered';
+  return outcome.kind === 'unanswered' || (outcome.kind === 'failed' && outcome.isReported === true);
 }
 
 /** Returns true if the call has got the result of an equal one. */

@@ -56,8 +56,20 @@ export function classifyCall(
     if (isUnanswered === true) return { kind: 'unanswered', ...readContextUse(result) };
     return { kind: 'failed', effect: 'possible', ...(hasUsedOnce === true && { hasUsedOnce }) };
   }
-  if (output !== undefined) return { kind: 'completed' };
+  if (output !== undefined) return classifyOutput(result);
   return step === true ? { kind: 'notRun', reason: 'step' } : { kind: 'returned' };
+}
+
+/** Only the marks of the record count, so a result that an earlier release has recorded stays completed. */
+function classifyOutput(record: Readonly<Record<string, unknown>>): RecordedOutcome {
+  const { isReported, hasErrorOutput } = record;
+  if (isReported !== true && hasErrorOutput !== true) return { kind: 'completed' };
+  return {
+    kind: 'failed',
+    effect: 'possible',
+    ...(isReported === true && { isReported }),
+    ...readContextUse(record),
+  };
 }
 
 function readContextUse({ hasReadKey, hasUsedOnce }: Readonly<Record<string, unknown>>): {

@@ -13,6 +13,8 @@ export interface ReplacedWrite {
   readonly result?: object;
   /** The idempotency key of a tool that threw. */
   readonly key?: string;
+  /** Present if its result has reported a failure. `hasReadKey`: its key protects a second try. */
+  readonly reported?: { readonly hasReadKey?: true };
   /** Present if its reply was lost. */
   readonly unanswered?: UnansweredWrite;
   /** Present if a person has let it run after an unanswered write. */

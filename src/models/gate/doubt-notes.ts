@@ -1,6 +1,7 @@
 /** Adds the doubts of the gate to an approval. Steps may be waiting for these questions, so their texts must not change. */
 import type { Ask } from '../../activities/questions/ask';
 import { REGENERATED } from './regenerate-rule';
+import { REPORTED } from './reported-failure-rule';
 import type { Terms } from './types';
 import { describeUnanswered } from './unknown-outcome-rule';
 
@@ -15,10 +16,11 @@ export function hasDoubt(terms: Terms): boolean {
   return listDoubts(terms).length > 0;
 }
 
-function listDoubts({ unanswered, repeatsUnanswered, followsRegenerate }: Terms): string[] {
+function listDoubts({ unanswered, repeatsUnanswered, repeatsReported, followsRegenerate }: Terms): string[] {
   return [
     unanswered && describeUnanswered(unanswered),
     repeatsUnanswered && 'An equal call got no answer from its MCP server, and may have had its effect.',
+    repeatsReported && REPORTED,
     followsRegenerate && REGENERATED,
   ].filter((doubt) => doubt !== undefined);
 }

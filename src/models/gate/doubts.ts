@@ -3,7 +3,7 @@ import type { GateFacts, Ruling, Terms } from './types';
 /** Asks a person about a write that may repeat an effect. Refuses it if its agent cannot ask. `doubt`: a sentence. */
 export function askOrRefuse(
   { name, cannotAsk }: GateFacts,
-  reason: 'unknownOutcome' | 'regenerated',
+  reason: 'unknownOutcome' | 'reportedFailure' | 'regenerated',
   terms: Terms,
   doubt: string,
 ): Ruling {

@@ -15,6 +15,7 @@ import { refuseByCalls } from './calls-rule';
 import { refuseAtLimit } from './limit-rule';
 import { guardPartialWork } from './partial-work-rule';
 import { askAfterRegenerate } from './regenerate-rule';
+import { guardReportedFailure } from './reported-failure-rule';
 import { askInFork, askInReplacement, reuseInReplacement } from './restart-rules';
 import { applyTrust } from './trust-rule';
 import type { GateFacts, Rule, Ruling, Terms, Verdict } from './types';
@@ -31,6 +32,7 @@ const RULES: readonly Rule[] = [
   refuseAfterNo,
   reuseInReplacement,
   guardEqualWrite,
+  guardReportedFailure,
   guardPartialWork,
   refuseAfterFailure,
   askAfterRegenerate,

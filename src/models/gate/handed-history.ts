@@ -47,8 +47,16 @@ export function selectForHandoff(calls: readonly EarlierCall[], agent: string, m
     if (name === undefined || !(passed.kind === 'denied' || mayHaveChanged(call))) return [];
     // The next agent needs no other flags. The fields keep their order, because the history is named by its hash.
     const { outcome, isDenied, key, lasting, isUnanswered, ...flags } = encodeOutcome(passed);
-    const { hasOpenWork, isPartlyDone, isUncertain, hasUsedOnce, hasReadKey, hasUnanswered, shownInput } =
-      flags;
+    const {
+      hasOpenWork,
+      isPartlyDone,
+      isUncertain,
+      hasUsedOnce,
+      isReported,
+      hasReadKey,
+      hasUnanswered,
+      shownInput,
+    } = flags;
     const kept = {
       isDenied,
       key,
@@ -58,6 +66,7 @@ export function selectForHandoff(calls: readonly EarlierCall[], agent: string, m
       isPartlyDone,
       isUncertain,
       hasUsedOnce,
+      isReported,
       hasReadKey,
       hasUnanswered,
       shownInput,

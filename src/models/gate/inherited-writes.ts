@@ -31,10 +31,17 @@ export function describeToolWrite({ agent, action, name, use, record }: JournalW
   const key = use.key ?? makeToolCallKey(action, use.id);
   // The key does not protect the effects of `once`, which belong to one step.
   const isProtected = recorded.kind === 'failed' && !recorded.hasUsedOnce;
+  if (isProtected && recorded.isReported)
+    return { ...names, outcome: 'threw', key, reported: omitUndefined({ hasReadKey: recorded.hasReadKey }) };
   if (recorded.kind !== 'unanswered') return { ...names, outcome: isProtected ? 'threw' : 'unknown', key };
   const hasReadKey = recorded.hasUsedOnce ? undefined : recorded.hasReadKey;
   const unanswered = { name, ...record?.lostCall, ...omitUndefined({ hasReadKey }) };
   return { ...names, outcome: 'unknown', key, unanswered };
+}
+
+/** Returns true if the output of a tool's step is a failure. The step has completed, but has no result to reuse. */
+export function isFailedOutput(output: unknown): boolean {
+  return classifyCall({ result: output }).kind === 'failed';
 }
 
 /** Returns the fields that an equal call gets as its result. */
@@ -73,7 +80,7 @@ export function toInheritedCall(write: ReplacedWrite): EarlierCall {
   };
 }
 
-function decodeOutcome({ outcome, key, unanswered }: ReplacedWrite): CallOutcome {
+function decodeOutcome({ outcome, key, unanswered, reported }: ReplacedWrite): CallOutcome {
   if (unanswered !== undefined) {
     const { hasReadKey, shownInput } = unanswered;
     return { kind: 'unanswered', ...omitUndefined({ key, hasReadKey, shownInput }) };
@@ -82,7 +89,12 @@ function decodeOutcome({ outcome, key, unanswered }: ReplacedWrite): CallOutcome
     case 'completed':
       return { kind: 'completed' };
     case 'threw':
-      return { kind: 'failed', effect: 'possible', ...omitUndefined({ key }) };
+      return {
+        kind: 'failed',
+        effect: 'possible',
+        ...omitUndefined({ key }),
+        ...(reported && { isReported: true, ...reported }),
+      };
     case 'unknown':
       return { kind: 'failed', effect: 'uncertain', ...omitUndefined({ key }) };
     default:

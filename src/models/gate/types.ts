@@ -148,6 +148,7 @@ export type Ruling =
         | 'unfinishedRepeat'
         | 'partialWork'
         | 'unknownOutcome'
+        | 'reportedFailure'
         | 'regenerated'
         | 'stored';
       readonly terms: Terms;

@@ -54,10 +54,15 @@ export const guardEqualWrite: Rule = (facts) => {
   return { kind: 'ask', reason, terms: { asks: 'always', repeats: true } };
 };
 
-/** The second try of a call that has failed keeps its key, so that the service does not repeat what the first has done. */
-export function findKeptKey(name: string, history: History): string | undefined {
+/**
+ * The second try of a call that has failed keeps its key, so that the service does not repeat what the first has done.
+ * `isUndone`: true if a call that throws is undone. Its key is then used up.
+ */
+export function findKeptKey(name: string, history: History, isUndone = false): string | undefined {
   const decides = ({ outcome }: EarlierCall): boolean =>
-    countAs(outcome) === 'done' || readRemains(outcome).key !== undefined;
+    countAs(outcome) === 'done' ||
+    readRemains(outcome).key !== undefined ||
+    (isUndone && (outcome.kind === 'failed' || outcome.kind === 'unanswered'));
   const last = history.calls.findLast((call) => isEqual(call, { name, history }) && decides(call));
   return last && readRemains(last.outcome).key;
 }

@@ -67,3 +67,9 @@ export function readCallKey(
 export function isToolCallKey(key: string): boolean {
   return key.includes('/tool-');
 }
+
+/** Returns true if two keys of the form `root/step/kind` belong to one task. */
+export function haveSameRoot(one: string, other: string): boolean {
+  const readRoot = (key: string): string => key.split('/').slice(0, -2).join('/');
+  return readRoot(one) === readRoot(other);
+}

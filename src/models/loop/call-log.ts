@@ -170,6 +170,8 @@ export class CallLog {
 function settle(ending: CallEnding | undefined, hasResult: boolean): CallEnding {
   if (ending === undefined) return { outcome: { kind: hasResult ? 'completed' : 'invalid' } };
   const { outcome } = ending;
+  // The tool has returned, but its record marks the result as a failure.
+  if (outcome.kind === 'failed') return ending;
   if (hasResult === (countAs(outcome) === 'done')) return ending;
   return { ...ending, outcome: hasResult ? { kind: 'completed' } : toShownError(outcome) };
 }

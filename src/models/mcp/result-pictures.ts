@@ -5,6 +5,7 @@ import { imageHeader } from '../file-tokens/image-header';
 import { FILES_MAXIMUM_LENGTH } from '../pictures/choose-delivery';
 import { PICTURES_MAXIMUM } from '../pictures/picture-room';
 import { FROM_MCP } from '../pictures/result-files';
+import { reportsFailure } from '../tools/mark-failure';
 import type { RecordedOutput } from '../tools/tool-types';
 import { formatResult } from './result-text';
 
@@ -20,9 +21,15 @@ export function convertResult(result: CallToolResult, clean: (text: string) => s
   const output = clean(formatResult(result));
   if (result.isError === true) return { error: output };
   const pictures = findPictures(result.content);
-  if (pictures.size === 0) return { output };
+  const record: RecordedOutput = reportsFailure(result.structuredContent)
+    ? { output, isReported: true }
+    : { output };
+  if (pictures.size === 0) return record;
   const text = clean(formatResult(result, [...pictures.keys()]));
-  return { output, modelOutput: { type: 'content', value: [{ type: 'text', text }, ...pictures.values()] } };
+  return {
+    ...record,
+    modelOutput: { type: 'content', value: [{ type: 'text', text }, ...pictures.values()] },
+  };
 }
 
 /** Returns the pictures to record, by their blocks. Leaves out those that no request could have. */

@@ -18,14 +18,15 @@ export function endToolCall(tools: ToolRun, { call, requested, use }: PlannedCal
   const ofRecord = findOutcome(recorded, ran.step ? undefined : readCallKey(tools.context, use));
   if (ofRecord === undefined) return;
   const step = requested && tools.attempt.step?.delegation?.recordAt(requested.place);
-  const ofStep = ran.step && step && classifyToolStep(step);
+  const ofStep = ran.step && step && classifyToolStep(step, ran, recorded);
   const found = ofStep ?? ofRecord;
   const outcome = found.kind === 'unanswered' ? { ...found, shownInput: showInput(call.input) } : found;
   const followsYes = (use.unanswered && mayHaveEffect(recorded)) || undefined;
   const warnings = ofStep && step.warnings;
   // A later attempt gives a logged call the rights of its tool, which are those of a write.
   const hasOnlyRead = use.decided?.effect === 'read' || undefined;
-  const reason = ran.limit ? LIMIT_REASONS[ran.limit] : (ran.refusal ?? ran.error);
+  const failure = ran.error ?? (recorded.kind === 'failed' ? 'Its result was a failure' : undefined);
+  const reason = ran.limit ? LIMIT_REASONS[ran.limit] : (ran.refusal ?? failure);
   const keepsPlace = mayHaveEffect(recorded) && !isInDoubt(outcome);
   endCall(
     tools,
@@ -44,7 +45,14 @@ export function endToolCall(tools: ToolRun, { call, requested, use }: PlannedCal
 }
 
 /** A failed step is undone, and its second try gets a new key. That undo can find a lost write by the key that it has read. */
-function classifyToolStep(step: CallRecord): CallOutcome | undefined {
+function classifyToolStep(
+  step: CallRecord,
+  { key }: ToolRecord,
+  recorded: RecordedOutcome,
+): CallOutcome | undefined {
+  // This step has completed, and is not undone. Its second try gets its key, but not its effects of `once`.
+  if (recorded.kind === 'failed' && key !== undefined)
+    return { ...recorded, key, effect: recorded.hasUsedOnce ? 'uncertain' : 'possible' };
   if (!hasLostReply(step)) return classifyStep(step);
   const [details] = [valueAt(step.result, ['failure', 'details'])].flat();
   return { kind: 'unanswered', ...(valueAt(details, ['hasReadKey']) === true && { hasReadKey: true }) };

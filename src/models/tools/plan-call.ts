@@ -109,7 +109,7 @@ export function planCall(
     resolutions:
       rights.hasNoKey && countsAsWrite(rights) && verdict.kind !== 'reuse' ? resolutions : undefined,
     isAlone: chooseLane(tools, call, admitted) === 'alone' || undefined,
-    key: requested?.hasBegun ? begun?.key : history && findKeptKey(name, history),
+    key: requested?.hasBegun ? begun?.key : history && findKeptKey(name, history, call.step !== undefined),
   });
   const reused = isRepeat ? makeRepeatRecord(name, tools.history?.findResult(compared)) : replacedResult;
   return {

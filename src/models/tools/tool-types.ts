@@ -129,7 +129,11 @@ export interface RecordedOutput {
   readonly note?: string;
   /** Present if the reply was lost, so that the call may have had an effect. */
   readonly isUnanswered?: true;
-  /** Present with `isUnanswered` if the tool has read its idempotency key. */
+  /** Present if the result of a write says that it has failed. */
+  readonly isReported?: true;
+  /** Present if `modelOutput` is an error. Absent in records of 0.8.0 and earlier. */
+  readonly hasErrorOutput?: true;
+  /** Present with `isUnanswered` or `isReported` if the tool has read its idempotency key. */
   readonly hasReadKey?: true;
   /** Present if the tool has thrown after it called `once`. */
   readonly hasUsedOnce?: true;
@@ -149,11 +153,13 @@ export interface ToolStepInput {
   readonly input: unknown;
   /** The input as the model sent it, if that differs. */
   readonly sent?: unknown;
+  /** Present for the second try of a call whose result was a failure: the idempotency key of the first. */
+  readonly key?: string;
   readonly files?: ToolRecord['files'];
 }
 
 export type ToolStepOutput = RecordedOutput &
-  Pick<ToolRecord, 'files'> &
+  Pick<ToolRecord, 'files' | 'key'> &
   Pick<StreamMark, 'data'> & {
     /** The tool's changes to the knowledge of its caller. */
     readonly storedKnowledge?: Stored<readonly Change[]>;
@@ -169,6 +175,8 @@ export interface ToolRecord extends SourceField, RecordedOutput {
   readonly reused?: true;
   /** Present if the call does not run, because its step would exceed a limit of the task. */
   readonly limit?: CallLimit;
+  /** Present if the step of a tool with `compensate` has completed with a failure as its result: its idempotency key. */
+  readonly key?: string;
   /** Present with `isUnanswered`, except in records of 0.8.0. */
   readonly lostCall?: LostCall;
   readonly decisions?: readonly Decision[];

@@ -115,7 +115,7 @@ function decodeFailure(stored: StoredOutcome): CallOutcome {
   return {
     kind: 'failed',
     ...remains,
-    ...omitUndefined({ hasUsedOnce, isReported }),
+    ...omitUndefined({ hasUsedOnce, isReported, hasReadKey }),
     ...(returned.kind !== 'completed' && { returned }),
   };
 }
@@ -151,11 +151,11 @@ function encodeFlags(outcome: CallOutcome): Flags {
         ...omitUndefined({ hasUnanswered: outcome.hasUnanswered }),
       };
     case 'failed': {
-      const { returned, hasUsedOnce, isReported } = outcome;
+      const { returned, hasUsedOnce, isReported, hasReadKey } = outcome;
       return {
         ...(returned && encodeFlags(returned)),
         ...encodeRemains(outcome),
-        ...omitUndefined({ hasUsedOnce, isReported }),
+        ...omitUndefined({ hasUsedOnce, isReported, hasReadKey }),
       };
     }
     case 'unanswered': {

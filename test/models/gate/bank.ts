@@ -1,4 +1,5 @@
-// A bank that honours idempotency keys, with one tool or agent of each kind. The first payment to `lost` loses its reply.
+// A bank that honours idempotency keys, with one tool or agent of each kind. The first payment to `lost` throws after its effect.
+// The first payment to `down` reports a failure after its effect.
 import { randomUUID } from 'node:crypto';
 import { tool } from 'ai';
 import { z } from 'zod';
@@ -33,7 +34,7 @@ function send({ to }: Input, key: string = randomUUID()): object {
   if (to === 'refused') throw Object.assign(new Error('The card has expired'), { status: 402 });
   bank.payments.set(key, to);
   if (isFirst && to === 'lost') throw Object.assign(new Error('Gateway timeout'), { status: 504 });
-  return { success: true };
+  return { success: !isFirst || to !== 'down' };
 }
 
 const input = z.object({ to: z.string() });
@@ -52,11 +53,22 @@ export const sdkTools = {
   other: tool({ inputSchema: input, execute: keyless }),
 };
 
+const marking = tool({
+  inputSchema: input,
+  execute: (given, options) => keyed(given, toolContext(options)),
+  toModelOutput: ({ output }) => ({
+    type: Reflect.get(output, 'success') ? 'text' : 'error-text',
+    value: JSON.stringify(output),
+  }),
+});
+
 export const bankTools = {
   own: { ...common, run: keyed },
   ownKeyless: { ...common, run: keyless },
   sdk: { ...sdkTools.sdk, trusted: true },
   sdkKeyless: { ...sdkTools.sdkKeyless, trusted: true },
+  marking: { ...marking, trusted: true },
+  undoableMarking: { ...marking, trusted: true, compensate },
   undoable: { ...common, run: keyed, compensate },
   undoableKeyless: { ...common, run: keyless, compensate },
   optional: { ...common, run: keyed, onFailure: 'return' },

@@ -20,6 +20,7 @@ const MCP = { rights: { hasNoKey: true, repeatable: true } } as const;
 const KILLED = { hasBegun: true, isInterrupted: true };
 const UNANSWERED = { outcome: { kind: 'unanswered' } } as const;
 const LOST: EarlierCall = { ...OTHER, ...UNANSWERED };
+const REPORTED: EarlierCall = { ...SAME, outcome: { kind: 'failed', effect: 'possible', isReported: true } };
 const REGENERATED: EarlierCall = { ...OTHER, isRegenerated: true };
 const UNDONE = { outcome: { kind: 'failed', effect: 'none' } } as const;
 const UNCERTAIN = { outcome: { kind: 'failed', effect: 'uncertain' } } as const;
@@ -100,6 +101,9 @@ const ROWS: Row[] = [
   ['that write if it is allowed', { ...after([LOST]), ...ALLOWED }, 'ask unknownOutcome'],
   ['that write once it has begun', { ...after([LOST]), hasBegun: true }, 'run'],
   ['that write in a workspace', after([LOST], [], { isOwnData: true }), 'run'],
+  ['an allowed repeat of a reported failure', { ...after([REPORTED]), ...ALLOWED }, 'ask reportedFailure'],
+  ['that repeat if no person can be asked', { ...after([REPORTED]), cannotAsk: true }, 'refuse doubt'],
+  ['that repeat if it is repeatable', { ...after([REPORTED]), rights: { repeatable: true } }, 'run'],
   ['a write with another input after Regenerate', after([REGENERATED]), 'ask regenerated'],
   ['that input if it is allowed', { ...after([REGENERATED]), ...ALLOWED }, 'ask regenerated'],
   ['that input if it is repeatable', { ...after([REGENERATED]), rights: { repeatable: true } }, 'run'],

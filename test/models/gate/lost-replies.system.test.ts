@@ -68,6 +68,13 @@ test.each<[string, Turn[], unknown[], number]>([
   ["a delegate's lost reply holds up the next turn", [inClerk('own:lost'), ...next('other')], [LOST], 1],
   ['a new message may order the same again', next('own', 'own'), [], 2],
   ['Regenerate keeps the key of an equal call', regenerate('own:lost', 'own:lost'), [], 1],
+  ['Regenerate keeps the key of a reported failure', regenerate('own:down', 'own:down'), [], 1],
+  [
+    'Regenerate asks after a reported failure without a key',
+    regenerate('ownKeyless:down', 'ownKeyless:down'),
+    [expect.stringContaining('has reported a failure')],
+    1,
+  ],
   ['Regenerate asks before another tool', regenerate('own:lost', 'other'), [LOST], 1],
   ...['own', 'undoable', 'single'].map((name): [string, Turn[], unknown[], number] => [
     `Regenerate asks before another input of ${name}`,

@@ -1,10 +1,10 @@
-// The writes after a lost reply, for each kind of write. `lost-replies.system.test.ts` has chats and rows.
+// The writes after a lost reply or a reported failure, for each kind of write. `lost-replies.system.test.ts` has chats and rows.
 import { ToolLoopAgent, stepCountIs } from 'ai';
 import { type AnyAgent, defineTeam, modelAgent } from '../../../src';
 import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
 import { ScriptedModel, callTask } from '../../../src/testing';
 import { RemoteBrowser, breakStream } from '../mcp/remote-browser';
-import { type Move, makeAgent, makeTask, useMoves } from '../rules/travel';
+import { type Move, makeAgent, makeTask, tools as travelTools, useMoves } from '../rules/travel';
 import { bank, bankTools, makeCoder, sdkTools, useBank } from './bank';
 
 const model = useMoves();
@@ -12,6 +12,7 @@ useBank();
 const END: Move = { kind: 'answer', text: 'Done.' };
 const RUNS = 'May the tool stop run';
 const LOST = 'got no answer, and may have had its effect';
+const REPORTED = 'An equal call has reported a failure';
 
 const tools = bankTools;
 const clerk = makeAgent('clerk', { tools, agents: [] });
@@ -95,9 +96,54 @@ test.each<[string, Record<string, Move[]>, object, string, number]>([
   expect([asked, bank.payments.size]).toEqual([expect.stringContaining(question), payments]);
 });
 
-test('an unanswered write leaves its place under `calls` to the second try', async () => {
+/** The last column is the number of requests. All have one key, so one payment stands. */
+test.each<Row>([
+  ...['own', 'sdk', 'undoable', 'marking', 'undoableMarking'].map(
+    (name): Row => [`${name}: an equal call`, { lead: [`${name}:down`, `${name}:down`] }, RUNS, 2],
+  ),
+  ...['ownKeyless', 'sdkKeyless', 'undoableKeyless'].map(
+    (name): Row => [`${name}: an equal call`, { lead: [`${name}:down`, `${name}:down`] }, REPORTED, 1],
+  ),
+  ['a third call gets the result of the second', { lead: ['own:down', 'own:down', 'own:down'] }, RUNS, 2],
+  ['the next write of the answer is skipped', { lead: ['own:down other'] }, RUNS, 1],
+  ['an error output skips it too', { lead: ['marking:down other'] }, RUNS, 1],
+  ['a read skips nothing', { lead: ['look other'] }, RUNS, 1],
+  ["an agent's output counts as completed", { lead: ['single:down', 'single:down'] }, RUNS, 1],
+  ['a handoff keeps the key', { lead: ['own:down', 'transfer_to_desk'], desk: ['own:down'] }, RUNS, 2],
+  [
+    'a handoff keeps the doubt',
+    { lead: ['ownKeyless:down', 'transfer_to_desk'], desk: ['ownKeyless:down'] },
+    REPORTED,
+    1,
+  ],
+])('after a reported failure, %s', async (_title, moves, question, requests) => {
+  const asked = await play(moves);
+  expect([asked, bank.requests.length, bank.payments.size]).toEqual([
+    expect.stringContaining(question),
+    requests,
+    1,
+  ]);
+});
+
+test('the model reads a reported failure unchanged, and may write another input', async () => {
+  expect(await play({ lead: ['ownKeyless:down', 'ownKeyless'] })).toContain(RUNS);
+  expect(model.read()).toContain('{"success":false}\n');
+});
+
+test('the undo of a second try gets the key that it has used', async () => {
+  const undone: string[] = [];
+  const undoable = {
+    ...tools.undoable,
+    compensate: ({ action }: { action: string }) => void undone.push(action),
+  };
+  const agent = makeAgent('lead', { tools: { undoable, crash: travelTools.crash } });
+  await expect(play({ lead: ['undoable:down', 'undoable:down', 'crash'] }, agent)).rejects.toThrow('Broken');
+  expect([undone, new Set(undone).size]).toEqual([bank.requests, 1]);
+});
+
+test.each(['own:lost', 'own:down'])('%s leaves its place under `calls` to the second try', async (move) => {
   const agent = makeAgent('lead', { ...options, calls: { own: 1 } });
-  const asked = await play({ lead: ['own:lost', 'own:lost'] }, agent);
+  const asked = await play({ lead: [move, move] }, agent);
   expect([asked, bank.requests.length]).toEqual([expect.stringContaining(RUNS), 2]);
 });
 
@@ -124,6 +170,8 @@ function makeLoopAgent(calls: readonly string[]): AnyAgent {
 test.each([
   [['sdk:lost', 'sdk:lost'], RUNS],
   [['sdk:lost', 'other'], LOST],
+  [['sdk:down', 'sdk:down'], RUNS],
+  [['sdkKeyless:down', 'sdkKeyless:down'], REPORTED],
   [['sdkKeyless:lost', 'sdkKeyless:lost'], LOST],
 ])('a ToolLoopAgent that calls %j pays once', async (calls, question) => {
   const asked = await play({}, makeLoopAgent(calls));
@@ -140,5 +188,17 @@ describe('an MCP write', () => {
   test.each(['browser_buy', 'browser_buy:Oslo', 'other'])('without an answer holds up %s', async (next) => {
     remote.troubles.push(breakStream);
     expect(await play({ lead: ['browser_buy', next] }, makeShop())).toContain(LOST);
+  });
+
+  test.each([
+    [{ isError: true }, RUNS],
+    [{ structuredContent: { ok: false } }, REPORTED],
+  ])('with the result %j is answered', async (fields, question) => {
+    remote.troubles.push((response, id) => {
+      const result = { content: [{ type: 'text', text: 'Timeout' }], ...fields };
+      response.writeHead(200, { 'content-type': 'application/json' });
+      response.end(JSON.stringify({ jsonrpc: '2.0', id, result }));
+    });
+    expect(await play({ lead: ['browser_buy', 'browser_buy'] }, makeShop())).toContain(question);
   });
 });

@@ -18,7 +18,7 @@ export class RemoteBrowser {
   /** The tool of each call. */
   readonly calls: string[] = [];
   /** Functions that answer the next calls of `buy` in place of the server. */
-  readonly troubles: ((response: ServerResponse) => void)[] = [];
+  readonly troubles: ((response: ServerResponse, id: number) => void)[] = [];
   private readonly server = createServer((request, response) => void this.answer(request, response));
 
   async start(): Promise<this> {
@@ -47,7 +47,7 @@ export class RemoteBrowser {
     if (message.id === undefined) return response.writeHead(202).end();
     if (message.method === 'tools/call') this.calls.push(message.params?.name ?? '');
     const trouble = message.params?.name === 'buy' ? this.troubles.shift() : undefined;
-    if (trouble !== undefined) return trouble(response);
+    if (trouble !== undefined) return trouble(response, message.id);
     response.writeHead(200, { 'content-type': 'application/json', 'mcp-session-id': id });
     return response.end(JSON.stringify(respond(session, message)));
   }

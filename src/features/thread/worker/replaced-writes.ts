@@ -9,7 +9,12 @@ import type { EndedTurn } from '../../../core/thread/records';
 import type { ReplacedWrite } from '../../../core/thread/replaced-write';
 import { assertNever, jsonBytes, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { describeToolWrite, markSettled, pickResult } from '../../../models/gate/inherited-writes';
+import {
+  describeToolWrite,
+  isFailedOutput,
+  markSettled,
+  pickResult,
+} from '../../../models/gate/inherited-writes';
 import { hashInput, identifyStepCall, showInput } from '../../../models/gate/writes';
 import type { ToolRecord } from '../../../models/tools/tool-types';
 import { load } from '../../../storage/stored-values';
@@ -96,7 +101,7 @@ async function describeWrite(
     return {
       identity: identifyStepCall(callee, valueAt(input, ['input'])),
       callee,
-      outcome,
+      outcome: isFailedOutput(output) ? 'unknown' : outcome,
       result: pickResult(output),
     };
   const write = { identity: identifyStepCall(callee, input), callee, outcome };
