@@ -45,6 +45,7 @@ export type HandoffOptions = Omit<AgentCallOptions, 'conversation'> & {
   readonly writes?: readonly string[];
   readonly firstTry?: string;
   readonly followsWrite?: true;
+  readonly followsEarlierCall?: true;
   readonly followsWork?: true;
   readonly isAnswer?: true;
   readonly showsActivity?: true;

@@ -21,6 +21,8 @@ export interface ReplacedWrite {
   readonly followsYes?: true;
   /** Present if it may have written, and the new turn answers the same message again. */
   readonly isRegenerated?: true;
+  /** Present if an earlier call of the same delegate has made it. Such a write is never stored. */
+  readonly isOfEarlierCall?: true;
 }
 
 export interface UnansweredWrite extends Partial<LostCall> {

@@ -17,9 +17,10 @@ import { withoutMarks } from '../../util/untrusted';
 import { type AnnouncedCall, passGate, refuseCall } from '../gate/pass-gate';
 import { hasDoubt } from '../gate/doubt-notes';
 import { describeReuse } from '../gate/reuse-result';
+import type { History } from '../gate/types';
 import { listObstacles } from '../gate/unknown-outcome-rule';
-import { findKeptKey } from '../gate/write-rules';
-import { identifyStepCall, showInput } from '../gate/writes';
+import { findKeptKey, isEqual } from '../gate/write-rules';
+import { identifyStepCall, mayHaveChanged, showInput } from '../gate/writes';
 import type { IncompleteCall } from '../rules/call-counter';
 import { isGuardedWrite } from '../tools/call-rights';
 import { endCall } from '../tools/end-call';
@@ -37,7 +38,7 @@ import type { ModelCall } from './model-call';
 /** A call that has passed the gate. */
 interface DelegateStep {
   readonly call: ModelCall;
-  readonly delegate: Delegate & Pick<HandoffOptions, 'firstTry' | 'followsWrite'>;
+  readonly delegate: Delegate & Pick<HandoffOptions, 'firstTry' | 'followsWrite' | 'followsEarlierCall'>;
   /** The input that the agent gets. */
   readonly input: unknown;
   /** Present if an earlier attempt has started the step. */
@@ -52,12 +53,16 @@ export function announceDelegate(name: string, delegate: Delegate): AnnouncedCal
   return { kind: 'delegate', name, agent: agent.name, rights, approval: approval && 'always' };
 }
 
-/** Returns the result for the model. Throws the error for the model if the delegate does not run, or has failed. */
+/**
+ * Returns the result for the model. Throws the error for the model if the delegate does not run, or has failed.
+ * `forgetsWrites`: true if the program wants its calls to repeat their writes.
+ */
 export async function callDelegate(
   run: ToolRun,
   call: ModelCall,
   delegate: Delegate,
   input: unknown,
+  forgetsWrites = false,
 ): Promise<string> {
   const { name, requested, admission, rights } = call;
   const { agent } = delegate;
@@ -89,9 +94,13 @@ export async function callDelegate(
   if (record !== undefined) await resumeDelegate(run, call);
   admission.admitNext();
   const firstTry = history && findKeptKey(name, history);
+  // A person or a `min` has allowed this repeat of a completed call, so its writes are wanted again.
+  const isWantedAgain =
+    !delegate.repeatable &&
+    history?.calls.some((one) => isEqual(one, facts) && one.outcome.kind === 'completed');
   const options = {
     ...(keepsKey(agent) && firstTry && { firstTry }),
-    ...(history && run.history?.hasOutdatedReplaced(history) && { followsWrite: true as const }),
+    ...(history && describeEarlierWrites(run, name, history, forgetsWrites || isWantedAgain === true)),
   };
   const followsYes = (requested?.hasApproval && listObstacles(facts).length > 0) || undefined;
   const result = await runStep(run, {
@@ -103,6 +112,20 @@ export async function callDelegate(
   });
   run.history?.keepResult(compared, { output: withoutMarks(result) });
   return result;
+}
+
+/** Returns the options with which a delegate finds the writes of its earlier calls, and knows whether their results are stale. */
+function describeEarlierWrites(
+  run: ToolRun,
+  name: string,
+  history: History,
+  forgetsWrites: boolean,
+): Pick<HandoffOptions, 'followsWrite' | 'followsEarlierCall'> {
+  const writes = history.calls.filter(mayHaveChanged);
+  const followsEarlierCall = !forgetsWrites && writes.some((call) => call.name === name);
+  const hasOtherWrite = followsEarlierCall && writes.some((call) => call.name !== name);
+  const followsWrite = hasOtherWrite || run.history?.hasOutdatedReplaced(history) === true;
+  return { ...(followsWrite && { followsWrite }), ...(followsEarlierCall && { followsEarlierCall }) };
 }
 
 function reuseResult(

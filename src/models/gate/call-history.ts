@@ -1,5 +1,5 @@
 /**
- * The calls before a new one: those that the step inherits from other turns, of the agents that have handed the
+ * The calls before a new one: those that the step inherits from other turns and calls, of the agents that have handed the
  * conversation over, of earlier answers, and of the same answer. All come from records.
  */
 import type { ModelMessage } from 'ai';
@@ -21,7 +21,7 @@ import { hashInput, isToolCallKey, mayHaveChanged } from './writes';
 
 export interface HistorySource {
   readonly transcript: { readonly messages: readonly ModelMessage[]; readonly state: LoopState };
-  /** The unanswered writes of the previous turn, and the writes of the turns that this one replaces. */
+  /** The unanswered writes of the previous turn, and the writes of replaced turns and of a delegate's earlier calls. */
   readonly replacedWrites: readonly ReplacedWrite[];
   /** The calls of the agents that have handed the conversation over. */
   readonly handed: readonly HandedEntry[];
@@ -87,7 +87,7 @@ export class CallHistory {
     return [...equal, { ...common, input: NEW_INPUT, calls }];
   }
 
-  /** Returns true if a write of this turn has made the results of the replaced turns stale. A delegate cannot see that write. */
+  /** Returns true if a write of this step has made the inherited results stale. A delegate cannot see that write. */
   hasOutdatedReplaced({ calls }: History): boolean {
     const { length } = this.source.replacedWrites;
     return length > 0 && calls.slice(length).some(mayHaveChanged);

@@ -1,13 +1,14 @@
 /** Converts the writes of other steps and turns for the gate: from their records, and into the calls of a history. */
 import type { CallOutcome } from '../../core/delegation/call-outcome';
 import { classifyCall, findEffectOutcome } from '../../core/delegation/classify-call';
+import { isToolAgentName } from '../../core/naming/tool-agent';
 import type { ReplacedWrite } from '../../core/thread/replaced-write';
 import { assertNever, valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { BegunTool } from '../../storage/transcript/entries';
 import type { ToolRecord } from '../tools/tool-types';
 import type { EarlierCall } from './types';
-import { identifyTool, identifyToolCall, makeToolCallKey } from './writes';
+import { identifyStepCall, identifyTool, identifyToolCall, makeToolCallKey } from './writes';
 
 /** A call of a tool without `compensate`, as the journal of the step `action` has it. */
 interface JournalWrite {
@@ -39,13 +40,23 @@ export function describeToolWrite({ agent, action, name, use, record }: JournalW
   return { ...names, outcome: 'unknown', key, unanswered };
 }
 
-/** Returns true if the output of a tool's step is a failure. The step has completed, but has no result to reuse. */
-export function isFailedOutput(output: unknown): boolean {
-  return classifyCall({ result: output }).kind === 'failed';
+/** Describes the step of a tool with `compensate`, or of an agent in code. */
+export function describeStepWrite(
+  callee: string,
+  input: unknown,
+  output: unknown,
+  outcome: ReplacedWrite['outcome'],
+): ReplacedWrite {
+  if (!isToolAgentName(callee))
+    return { identity: identifyStepCall(callee, input), callee, outcome, result: { output } };
+  // The step of a tool wraps its input and its output. It also completes if that output is a failure.
+  const hasFailed = classifyCall({ result: output }).kind === 'failed';
+  const identity = identifyStepCall(callee, valueAt(input, ['input']));
+  return { identity, callee, outcome: hasFailed ? 'unknown' : outcome, result: pickResult(output) };
 }
 
 /** Returns the fields that an equal call gets as its result. */
-export function pickResult(record: unknown): object {
+function pickResult(record: unknown): object {
   return omitUndefined({
     output: valueAt(record, ['output']),
     modelOutput: valueAt(record, ['modelOutput']),
@@ -70,13 +81,13 @@ export function waive(write: ReplacedWrite): ReplacedWrite {
 
 /** Returns a write without the name and the input of the call that is compared with it. */
 export function toInheritedCall(write: ReplacedWrite): EarlierCall {
-  const { unanswered, isRegenerated } = write;
+  const { unanswered, isRegenerated, isOfEarlierCall } = write;
   const { name, hash = '', isTolerated, isWaived } = unanswered ?? {};
   return {
     input: hash,
     outcome: decodeOutcome(write),
     isWrite: true,
-    ...omitUndefined({ name, isTolerated, isWaived, isRegenerated }),
+    ...omitUndefined({ name, isTolerated, isWaived, isRegenerated, isOfEarlierCall }),
   };
 }
 

@@ -83,6 +83,8 @@ export interface EarlierCall {
   readonly isWaived?: true;
   /** Present if it may have written in an answer that Regenerate has replaced. */
   readonly isRegenerated?: true;
+  /** Present if an earlier call of the same delegate has made it. */
+  readonly isOfEarlierCall?: true;
 }
 
 export interface Untrusted {
@@ -146,6 +148,7 @@ export type Ruling =
         | 'replacement'
         | 'repeat'
         | 'unfinishedRepeat'
+        | 'earlierCall'
         | 'partialWork'
         | 'unknownOutcome'
         | 'reportedFailure'

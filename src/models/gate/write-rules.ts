@@ -50,7 +50,8 @@ export const guardEqualWrite: Rule = (facts) => {
   const isStale = hasChanged || last.workspace !== history.workspace;
   if (!isStale && !last.isOfOtherAgent && judgeRepeat(last) === 'reuse')
     return { kind: 'reuse', reason: 'repeat' };
-  const reason = isFinished(last.outcome) ? 'repeat' : 'unfinishedRepeat';
+  const ofFinished = standing.some(({ isOfEarlierCall }) => isOfEarlierCall) ? 'earlierCall' : 'repeat';
+  const reason = isFinished(last.outcome) ? ofFinished : 'unfinishedRepeat';
   return { kind: 'ask', reason, terms: { asks: 'always', repeats: true } };
 };
 

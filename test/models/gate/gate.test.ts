@@ -101,6 +101,11 @@ const ROWS: Row[] = [
   ['that write if it is allowed', { ...after([LOST]), ...ALLOWED }, 'ask unknownOutcome'],
   ['that write once it has begun', { ...after([LOST]), hasBegun: true }, 'run'],
   ['that write in a workspace', after([LOST], [], { isOwnData: true }), 'run'],
+  [
+    "an allowed repeat of a delegate's earlier call",
+    { ...after([{ ...SAME, isOfEarlierCall: true }, OTHER]), ...ALLOWED },
+    'ask earlierCall',
+  ],
   ['an allowed repeat of a reported failure', { ...after([REPORTED]), ...ALLOWED }, 'ask reportedFailure'],
   ['that repeat if no person can be asked', { ...after([REPORTED]), cannotAsk: true }, 'refuse doubt'],
   ['that repeat if it is repeatable', { ...after([REPORTED]), rights: { repeatable: true } }, 'run'],

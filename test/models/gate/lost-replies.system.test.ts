@@ -104,6 +104,12 @@ test('the question shows the unanswered call, and does not offer `always`', asyn
   ]);
 });
 
+test('a delegate in a row of a batch knows its earlier write', async () => {
+  model.script({ lead: ['clerk', 'clerk:again'], clerk: ['own', { kind: 'answer', text: 'Done.' }, 'own'] });
+  const batch = await cadre.client.batch({ id: randomUUID(), task: 'run-lead', rows: [{}] });
+  expect([await Array.fromAsync(batch), bank.requests.length]).toMatchObject([[{ kind: 'completed' }], 1]);
+});
+
 test('a row of a batch waits for a person before a reworded call', async () => {
   model.script({ lead: ['own:lost', 'own', 'own:lost'] });
   const batch = await cadre.client.batch({ task: 'run-lead', rows: [{}] });

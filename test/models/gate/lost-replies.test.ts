@@ -1,4 +1,4 @@
-// The writes after a lost reply or a reported failure, for each kind of write. `lost-replies.system.test.ts` has chats and rows.
+// The writes after a lost reply, a reported failure or a reworded request, for each kind of write. `lost-replies.system.test.ts` has chats and rows.
 import { ToolLoopAgent, stepCountIs } from 'ai';
 import { type AnyAgent, defineTeam, modelAgent } from '../../../src';
 import { closeMcpServers } from '../../../src/models/mcp/mcp-connections';
@@ -13,19 +13,23 @@ const END: Move = { kind: 'answer', text: 'Done.' };
 const RUNS = 'May the tool stop run';
 const LOST = 'got no answer, and may have had its effect';
 const REPORTED = 'An equal call has reported a failure';
+const EQUAL = 'An equal call has already run';
 
 const tools = bankTools;
-const clerk = makeAgent('clerk', { tools, agents: [] });
+const clerk = makeAgent('clerk', { tools, agents: [makeCoder('teller', 1)] });
+const manager = makeAgent('manager', { tools, agents: [clerk] });
 const cashier = makeCoder('cashier', 1);
 const options = {
   tools,
   agents: [
     clerk,
+    manager,
+    { agent: makeAgent('sampler', { tools, agents: [] }), repeatable: true },
     { agent: makeCoder('coder', 2), onFailure: 'return' },
     { agent: makeCoder('single', 1), onFailure: 'return' },
     { agent: makeCoder('approved', 1), approval: true },
   ],
-  handoffs: [makeAgent('desk', { tools, agents: [] }), cashier],
+  handoffs: [makeAgent('desk', { tools, agents: [clerk] }), cashier],
 };
 const lead = makeAgent('lead', options);
 
@@ -123,6 +127,55 @@ test.each<Row>([
     requests,
     1,
   ]);
+});
+
+const AGAIN = ['clerk', 'clerk:again'];
+const twice = (move: string): Move[] => [move, END, move, END];
+
+test.each<Row>([
+  ...['own', 'sdkKeyless', 'undoable', 'teller'].map(
+    (name): Row => [`gets the first result of ${name}`, { lead: AGAIN, clerk: twice(name) }, RUNS, 1],
+  ),
+  ['may write another input', { lead: AGAIN, clerk: ['own', END, 'own:Oslo', END] }, RUNS, 2],
+  ['asks if it insists', { lead: AGAIN, clerk: ['own', END, 'own', 'own'] }, EQUAL, 1],
+  ['asks after its own other write', { lead: AGAIN, clerk: ['own', 'undoable', END, 'own'] }, EQUAL, 2],
+  [
+    "asks after its caller's write",
+    { lead: ['clerk', 'other', 'clerk:again'], clerk: twice('own') },
+    EQUAL,
+    2,
+  ],
+  [
+    'knows the call before the last',
+    { lead: [...AGAIN, 'clerk:once-more'], clerk: ['own', END, END, 'own', END] },
+    RUNS,
+    1,
+  ],
+  ['keeps the key of a lost reply', { lead: AGAIN, clerk: twice('optional:lost') }, RUNS, 1],
+  ['asks after a lost reply', { lead: AGAIN, clerk: ['optional:lost', END, 'optional'] }, LOST, 1],
+  ['keeps the key of a reported failure', { lead: AGAIN, clerk: twice('own:down') }, RUNS, 1],
+  [
+    'knows the write of its own delegate',
+    { lead: ['manager', 'manager:again'], manager: twice('clerk'), clerk: twice('own') },
+    RUNS,
+    1,
+  ],
+  [
+    'knows its write before a handoff',
+    { lead: ['clerk', 'transfer_to_desk'], desk: ['clerk:again'], clerk: twice('own') },
+    RUNS,
+    1,
+  ],
+  ['repeats a repeatable tool', { lead: AGAIN, clerk: twice('repeatable') }, RUNS, 2],
+  ['repeats all if it is repeatable', { lead: ['sampler', 'sampler:again'], sampler: twice('own') }, RUNS, 2],
+])('a delegate that is called in other words %s', async (_title, moves, question, payments) => {
+  expect([await play(moves), bank.payments.size]).toEqual([expect.stringContaining(question), payments]);
+});
+
+test('a delegate writes again if a person allows the repeat of its call', async () => {
+  const moves = { lead: ['clerk', 'clerk', 'clerk'], clerk: twice('own') };
+  const asked = await play(moves, lead, { 'clerk-3.approval': 'yes' });
+  expect([asked, bank.payments.size]).toEqual([expect.stringContaining(RUNS), 2]);
 });
 
 test('the model reads a reported failure unchanged, and may write another input', async () => {

@@ -1,21 +1,15 @@
 /** Lists the writes that a new turn must not repeat: those of the turns that it replaces, and unanswered ones. */
 import { type TaskEffect, listEffects } from '../../../client/task/effects';
-import { callersOf } from '../../../core/delegation/call-tree';
+import { compareOrder, describeOrder, formatPlace } from '../../../core/delegation/earlier-work';
 import { isLostReply } from '../../../core/errors/lost-reply';
 import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
-import { isToolAgentName } from '../../../core/naming/tool-agent';
 import type { Step } from '../../../core/task/plan';
 import type { EndedTurn } from '../../../core/thread/records';
 import type { ReplacedWrite } from '../../../core/thread/replaced-write';
-import { assertNever, jsonBytes, valueAt } from '../../../core/values/json';
+import { assertNever, jsonBytes } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import {
-  describeToolWrite,
-  isFailedOutput,
-  markSettled,
-  pickResult,
-} from '../../../models/gate/inherited-writes';
-import { hashInput, identifyStepCall, showInput } from '../../../models/gate/writes';
+import { describeStepWrite, describeToolWrite, markSettled } from '../../../models/gate/inherited-writes';
+import { hashInput, showInput } from '../../../models/gate/writes';
 import type { ToolRecord } from '../../../models/tools/tool-types';
 import { load } from '../../../storage/stored-values';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -69,8 +63,8 @@ export async function listUnansweredWrites(
 async function readWrites(state: TaskState, dependencies: TurnDependencies): Promise<ReplacedWrite[]> {
   const effects = (await listEffects(state, dependencies.artifacts))
     .filter(({ undo }) => undo !== 'undone')
-    .map((effect) => ({ effect, order: describeOrder(state, effect) }))
-    .toSorted((one, other) => one.order.localeCompare(other.order, 'en', { numeric: true }));
+    .map((effect) => ({ effect, order: describeEffectOrder(state, effect) }))
+    .toSorted(compareOrder);
   const writes = await mapConcurrently(effects, READS_AT_ONCE, ({ effect }) =>
     describeWrite(state, effect, dependencies),
   );
@@ -95,18 +89,8 @@ async function describeWrite(
   const input = step.storedInput ? await load(artifacts, step.storedInput) : step.input;
   const output = now.kind === 'completed' ? await load(artifacts, now.output) : undefined;
   const callee = step.agent ?? effect.agent;
-  const outcome = judgeOutcome(state, effect);
-  // The step of a tool with `compensate` wraps the tool's input and output.
-  if (isToolAgentName(callee))
-    return {
-      identity: identifyStepCall(callee, valueAt(input, ['input'])),
-      callee,
-      outcome: isFailedOutput(output) ? 'unknown' : outcome,
-      result: pickResult(output),
-    };
-  const write = { identity: identifyStepCall(callee, input), callee, outcome };
-  if (now.kind !== 'failed' || effect.undo !== 'none' || !isLostReply(now.failure))
-    return { ...write, result: { output } };
+  const write = describeStepWrite(callee, input, output, judgeOutcome(state, effect));
+  if (now.kind !== 'failed' || effect.undo !== 'none' || !isLostReply(now.failure)) return write;
   const lost = { name: callee, shownInput: showInput(input), hash: hashInput(input) };
   return { ...write, unanswered: { ...lost, ...omitUndefined({ isTolerated: step.call.returnsFailure }) } };
 }
@@ -126,13 +110,7 @@ function judgeOutcome(state: TaskState, { outcome, undo }: TaskEffect): Replaced
   }
 }
 
-/** Returns a text that sorts like the calls: the positions of the effect and its callers in their conversations. */
-function describeOrder(state: TaskState, effect: TaskEffect): string {
-  const steps = [planStep(state, effect.step) as Step, ...callersOf(state, effect.step)].toReversed();
-  const places = [
-    ...steps.map(({ call }) => call?.place),
-    effect.kind === 'tool' ? effect.entry.place : undefined,
-  ];
-  // A handoff comes after the other calls of its answer.
-  return places.map((place = '') => place.replace(/^[^/]*\//, '').replace(/\d+\/handoff$/, 'z')).join(' ');
+function describeEffectOrder(state: TaskState, effect: TaskEffect): string {
+  const place = effect.kind === 'tool' ? effect.entry.place : undefined;
+  return `${describeOrder(state, effect.step)} ${formatPlace(place)}`;
 }
