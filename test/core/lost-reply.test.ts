@@ -25,8 +25,11 @@ test.each<[string, unknown, boolean]>([
   expect([isLostReply(error), isLostReply(errorFields({ cause: error }))]).toEqual([expected, expected]);
 });
 
-test('the class of an error counts like its name', () => {
-  expect(isLostReply(new APIConnectionTimeoutError())).toBe(true);
+test.each([
+  ['only its class', new APIConnectionTimeoutError()],
+  ['its `detail`', make({ detail: make({ code: 'ETIMEDOUT' }) })],
+])('an error is a lost reply if %s shows that', (_title, error) => {
+  expect(isLostReply(error)).toBe(true);
 });
 
 test.each<[string, (controller: AbortController) => RequestListener]>([

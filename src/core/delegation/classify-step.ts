@@ -1,4 +1,6 @@
+import type { FailureInfo } from '../errors/failures';
 import { isLostReply } from '../errors/lost-reply';
+import { valueAt } from '../values/json';
 import type { CallOutcome } from './call-outcome';
 import type { CallRecord } from './types';
 
@@ -22,7 +24,18 @@ export function classifyStep(record: CallRecord): StepOutcome | undefined {
 
 /** Returns true if the step of a tool or of an agent in code has begun, and has failed because its own reply was lost. */
 export function hasLostReply({ result, account, work = [], refused }: CallRecord): boolean {
-  // A call that never began has no account. The account of one with delegates or replacements decides by itself.
+  // A call that never began has no account. For one with delegates or replacements, the account decides.
   if (account === undefined || work.length !== 1 || refused) return false;
-  return result !== undefined && 'failure' in result && isLostReply(result.failure);
+  if (result === undefined || !('failure' in result)) return false;
+  return readLostReply(result.failure).isUnanswered === true || isLostReply(result.failure);
+}
+
+/** Returns the marks that the step of a tool has put into the details of its failure. */
+export function readLostReply({ details }: FailureInfo): {
+  readonly isUnanswered?: true;
+  readonly hasReadKey?: true;
+} {
+  const [marks]: unknown[] = Array.isArray(details) ? details : [];
+  if (valueAt(marks, ['isUnanswered']) !== true) return {};
+  return { isUnanswered: true, ...(valueAt(marks, ['hasReadKey']) === true && { hasReadKey: true }) };
 }

@@ -36,13 +36,18 @@ const REQUEST_TIMEOUT = 408;
 export function isLostReply(error: unknown, causes = CAUSES_MAXIMUM): boolean {
   if (!isRecord(error)) return false;
   try {
-    const { name, type, code, cause, errors } = error;
+    const { name, type, code, cause, detail, errors } = error;
     // Some libraries give all their errors the name `Error`.
     const names = [name, type, error.constructor?.name];
     if (names.some((one) => typeof one === 'string' && NAMES.test(one)) || CODES.includes(code)) return true;
     const status = findHttpStatus(error) ?? 0;
     if (status >= 500 || status === REQUEST_TIMEOUT) return true;
-    const inner: unknown[] = Array.isArray(errors) ? [cause, ...errors.slice(0, CAUSES_MAXIMUM)] : [cause];
+    // Stripe's client keeps the cause in `detail`.
+    const inner: unknown[] = [
+      cause,
+      detail,
+      ...(Array.isArray(errors) ? errors.slice(0, CAUSES_MAXIMUM) : []),
+    ];
     return causes > 0 && inner.some((one) => one !== error && isLostReply(one, causes - 1));
   } catch {
     // A getter has thrown.

@@ -14,7 +14,7 @@ import { countsAsWrite, isCompletedWrite } from './writes';
 /** The latest calls that a question shows. */
 const SHOWN_MAXIMUM = 10;
 
-/** An MCP server gets no idempotency key, so a write that an attempt has interrupted cannot run again by itself. */
+/** An MCP server gets no idempotency key, so a write that an attempt has interrupted waits for a person. */
 export const parkInterruptedWrite: Rule = ({ rights, isInterrupted }) => {
   if (!rights.hasNoKey || !countsAsWrite(rights)) return undefined;
   if (isInterrupted) return { kind: 'park', reason: 'unknownOutcome' };
@@ -54,7 +54,7 @@ export function listOpenCalls(calls: readonly EarlierCall[]): EarlierCall[] {
   });
 }
 
-/** A tolerated write holds up only the calls of its own tool. */
+/** A tolerated write holds up only calls of the same tool. */
 function holdsUp({ name, isTolerated }: EarlierCall, later: string | undefined): boolean {
   return !isTolerated || name === later;
 }

@@ -2,9 +2,9 @@
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
 import { type CallOutcome, isInDoubt } from '../../core/delegation/call-outcome';
 import { type RecordedOutcome, classifyCall, mayHaveEffect } from '../../core/delegation/classify-call';
-import { classifyStep, hasLostReply } from '../../core/delegation/classify-step';
+import { classifyStep, hasLostReply, readLostReply } from '../../core/delegation/classify-step';
 import type { CallRecord } from '../../core/delegation/types';
-import { assertNever, valueAt } from '../../core/values/json';
+import { assertNever } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { readCallKey, showInput } from '../gate/writes';
 import { endCall } from './end-call';
@@ -54,8 +54,8 @@ function classifyToolStep(
   if (recorded.kind === 'failed' && key !== undefined)
     return { ...recorded, key, effect: recorded.hasUsedOnce ? 'uncertain' : 'possible' };
   if (!hasLostReply(step)) return classifyStep(step);
-  const [details] = [valueAt(step.result, ['failure', 'details'])].flat();
-  return { kind: 'unanswered', ...(valueAt(details, ['hasReadKey']) === true && { hasReadKey: true }) };
+  const { hasReadKey } = step.result && 'failure' in step.result ? readLostReply(step.result.failure) : {};
+  return { kind: 'unanswered', ...omitUndefined({ hasReadKey }) };
 }
 
 /** Returns undefined if the call has not ended. `key`: undefined for a tool with `compensate`, whose step has its effects. */

@@ -155,7 +155,7 @@ test.each<Row>([
   ['asks after a lost reply', { lead: AGAIN, clerk: ['optional:lost', END, 'optional'] }, LOST, 1],
   ['keeps the key of a reported failure', { lead: AGAIN, clerk: twice('own:down') }, RUNS, 1],
   [
-    'knows the write of its own delegate',
+    'knows the write of a nested delegate',
     { lead: ['manager', 'manager:again'], manager: twice('clerk'), clerk: twice('own') },
     RUNS,
     1,
