@@ -10,18 +10,33 @@ import type { CountedOutcome } from './work-report';
 export type CallOutcome =
   | Success
   /** A delegate has answered, but has left work open. `isIdle`: it began no write. */
-  | { readonly kind: 'unfinished'; readonly isIdle: boolean; readonly effect: LeftEffect }
+  | {
+      readonly kind: 'unfinished';
+      readonly isIdle: boolean;
+      readonly effect: LeftEffect;
+      /** Present if that work includes an unanswered write. */
+      readonly hasUnanswered?: true;
+    }
   | ({
       readonly kind: 'failed';
       /** Present if the tool has thrown after it called `once`. */
       readonly hasUsedOnce?: true;
       /** Present if the tool has not thrown, and its result only says that it has failed. */
       readonly isReported?: true;
+      /** Present with `isReported` if the tool has read its idempotency key. */
+      readonly hasReadKey?: true;
       /** Present if the call was idle or reused, and its `toModelOutput` has turned the result into an error. */
       readonly returned?: Success;
     } & Remains)
-  /** An MCP server has not answered, so the call may have had its effect. */
-  | ({ readonly kind: 'unanswered' } & Pick<Remains, 'key'>)
+  /** The reply was lost, so the call may have had its effect. */
+  | ({
+      readonly kind: 'unanswered';
+      /** Present if the tool has read its idempotency key, so that its service can recognise an equal call. */
+      readonly hasReadKey?: true;
+      readonly hasUsedOnce?: true;
+      /** The beginning of the input as JSON, for the questions of later writes. */
+      readonly shownInput?: string;
+    } & Pick<Remains, 'key'>)
   /** A person has said no to the call or to an equal one, or has stopped its step. */
   | ({ readonly kind: 'denied' } & Remains)
   /** No person has answered the call's question in time. */
@@ -55,7 +70,7 @@ export interface Remains {
   readonly key?: string;
 }
 
-/** Returns the column of a report in which the call counts. `done`: the model has got a result, and no error. */
+/** Returns the column of a report in which the call counts. `done`: the model has got a result that reports no failure. */
 export function countAs(outcome: CallOutcome): CountedOutcome {
   switch (outcome.kind) {
     case 'completed':
@@ -123,6 +138,14 @@ export function readRemains(outcome: CallOutcome): Remains {
 /** Returns true if the model has got an error, although the call may have had a lasting effect. */
 export function hasFailedWithEffect(outcome: CallOutcome): boolean {
   return countAs(outcome) !== 'done' && readRemains(outcome).effect !== 'none';
+}
+
+/**
+ * Returns true if a second try runs only with the key of this call, or after a person's yes. Such a call takes no place
+ * under `max` of the option `calls`, which would fail the step and undo its task while the write may stand.
+ */
+export function isInDoubt(outcome: CallOutcome): boolean {
+  return outcome.kind === 'unanswered' || (outcome.kind === 'failed' && outcome.isReported === true);
 }
 
 /** Returns true if the call has got the result of an equal one. */

@@ -7,7 +7,7 @@ import { hashInput } from '../gate/writes';
 import { type CallRights, UNKNOWN_RIGHTS } from '../tools/call-rights';
 
 /** The facts about a call that its result for the model does not show. */
-export type CallEnding = Pick<EndedCall, 'outcome' | 'hasRun' | 'hasOnlyRead' | 'warnings'>;
+export type CallEnding = Pick<EndedCall, 'outcome' | 'hasRun' | 'hasOnlyRead' | 'warnings' | 'followsYes'>;
 
 export interface LoggedCall extends EndedCall {
   readonly rights: CallRights;
@@ -170,6 +170,8 @@ export class CallLog {
 function settle(ending: CallEnding | undefined, hasResult: boolean): CallEnding {
   if (ending === undefined) return { outcome: { kind: hasResult ? 'completed' : 'invalid' } };
   const { outcome } = ending;
+  // The tool has returned, but its record marks the result as a failure.
+  if (outcome.kind === 'failed') return ending;
   if (hasResult === (countAs(outcome) === 'done')) return ending;
   return { ...ending, outcome: hasResult ? { kind: 'completed' } : toShownError(outcome) };
 }

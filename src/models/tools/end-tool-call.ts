@@ -1,11 +1,12 @@
 /** Ends a tool's call with the outcome that its record shows. */
 import { LIMIT_REASONS } from '../../core/delegation/call-limits';
-import type { CallOutcome } from '../../core/delegation/call-outcome';
+import { type CallOutcome, isInDoubt } from '../../core/delegation/call-outcome';
 import { type RecordedOutcome, classifyCall, mayHaveEffect } from '../../core/delegation/classify-call';
-import { classifyStep } from '../../core/delegation/classify-step';
+import { classifyStep, hasLostReply, readLostReply } from '../../core/delegation/classify-step';
+import type { CallRecord } from '../../core/delegation/types';
 import { assertNever } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { readCallKey } from '../gate/writes';
+import { readCallKey, showInput } from '../gate/writes';
 import { endCall } from './end-call';
 import type { PlannedCall } from './plan-call';
 import type { ToolRun } from './tool-run';
@@ -17,25 +18,44 @@ export function endToolCall(tools: ToolRun, { call, requested, use }: PlannedCal
   const ofRecord = findOutcome(recorded, ran.step ? undefined : readCallKey(tools.context, use));
   if (ofRecord === undefined) return;
   const step = requested && tools.attempt.step?.delegation?.recordAt(requested.place);
-  const ofStep = ran.step && step && classifyStep(step);
+  const ofStep = ran.step && step && classifyToolStep(step, ran, recorded);
+  const found = ofStep ?? ofRecord;
+  const outcome = found.kind === 'unanswered' ? { ...found, shownInput: showInput(call.input) } : found;
+  const followsYes = (use.unanswered && mayHaveEffect(recorded)) || undefined;
   const warnings = ofStep && step.warnings;
   // A later attempt gives a logged call the rights of its tool, which are those of a write.
   const hasOnlyRead = use.decided?.effect === 'read' || undefined;
-  const reason = ran.limit ? LIMIT_REASONS[ran.limit] : (ran.refusal ?? ran.error);
+  const failure = ran.error ?? (recorded.kind === 'failed' ? 'Its result was a failure' : undefined);
+  const reason = ran.limit ? LIMIT_REASONS[ran.limit] : (ran.refusal ?? failure);
+  const keepsPlace = mayHaveEffect(recorded) && !isInDoubt(outcome);
   endCall(
     tools,
     call,
-    { outcome: ofStep ?? ofRecord, hasRun: true, ...omitUndefined({ warnings, hasOnlyRead }) },
+    { outcome, hasRun: true, ...omitUndefined({ warnings, hasOnlyRead, followsYes }) },
     reason === undefined
       ? undefined
       : {
           name: call.name,
           requested,
           reason,
-          mayHaveEffect: mayHaveEffect(recorded) && !step?.noEffect && call.rights.effect !== 'read',
+          mayHaveEffect: keepsPlace && !step?.noEffect && call.rights.effect !== 'read',
           isRefused: recorded.kind === 'denied' || recorded.kind === 'expired',
         },
   );
+}
+
+/** A failed step is undone, and its second try gets a new key. That undo can find a lost write by the key that it has read. */
+function classifyToolStep(
+  step: CallRecord,
+  { key }: ToolRecord,
+  recorded: RecordedOutcome,
+): CallOutcome | undefined {
+  // This step has completed, and is not undone. Its second try gets its key, but not its effects of `once`.
+  if (recorded.kind === 'failed' && key !== undefined)
+    return { ...recorded, key, effect: recorded.hasUsedOnce ? 'uncertain' : 'possible' };
+  if (!hasLostReply(step)) return classifyStep(step);
+  const { hasReadKey } = step.result && 'failure' in step.result ? readLostReply(step.result.failure) : {};
+  return { kind: 'unanswered', ...omitUndefined({ hasReadKey }) };
 }
 
 /** Returns undefined if the call has not ended. `key`: undefined for a tool with `compensate`, whose step has its effects. */

@@ -7,6 +7,7 @@ import type { Decision } from '../../core/event-log/decision';
 import type { SourceField } from '../../core/source/error-source';
 import type { StreamMark } from '../../core/streams/entry';
 import type { ScopeFields, TaskScope } from '../../core/task/task-scope';
+import type { LostCall } from '../../core/thread/replaced-write';
 import type { DecidedRights } from '../../storage/transcript/entries';
 import type { ToolApproval } from './tool-approval';
 import type { Stored } from '../../core/values/stored';
@@ -126,8 +127,14 @@ export interface RecordedOutput {
   readonly modelOutputError?: string;
   /** One line of Cadre in square brackets. The model gets it after the result or the error, outside the untrusted marks. */
   readonly note?: string;
-  /** Present if an MCP server did not answer the call, so that it may have had an effect. */
+  /** Present if the reply was lost, so that the call may have had an effect. */
   readonly isUnanswered?: true;
+  /** Present if the result of a write says that it has failed. */
+  readonly isReported?: true;
+  /** Present if `modelOutput` is an error. Absent in records of 0.8.0 and earlier. */
+  readonly hasErrorOutput?: true;
+  /** Present with `isUnanswered` or `isReported` if the tool has read its idempotency key. */
+  readonly hasReadKey?: true;
   /** Present if the tool has thrown after it called `once`. */
   readonly hasUsedOnce?: true;
 }
@@ -146,11 +153,13 @@ export interface ToolStepInput {
   readonly input: unknown;
   /** The input as the model sent it, if that differs. */
   readonly sent?: unknown;
+  /** Present for the second try of a call whose result was a failure: the idempotency key of the first. */
+  readonly key?: string;
   readonly files?: ToolRecord['files'];
 }
 
 export type ToolStepOutput = RecordedOutput &
-  Pick<ToolRecord, 'files'> &
+  Pick<ToolRecord, 'files' | 'key'> &
   Pick<StreamMark, 'data'> & {
     /** The tool's changes to the knowledge of its caller. */
     readonly storedKnowledge?: Stored<readonly Change[]>;
@@ -166,6 +175,10 @@ export interface ToolRecord extends SourceField, RecordedOutput {
   readonly reused?: true;
   /** Present if the call does not run, because its step would exceed a limit of the task. */
   readonly limit?: CallLimit;
+  /** Present if the step of a tool with `compensate` has completed with a failure as its result: its idempotency key. */
+  readonly key?: string;
+  /** Present with `isUnanswered`, except in records of 0.8.0. */
+  readonly lostCall?: LostCall;
   readonly decisions?: readonly Decision[];
   /** Versions of the files that the tool changed in {@link ToolContext}. */
   readonly files?: Readonly<Record<string, string>>;
