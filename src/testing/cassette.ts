@@ -27,7 +27,7 @@ import { replayRecoveryCheck } from './cassette/unrecorded-recovery';
 import { type Nearest, Tape } from './cassette/tape';
 import { addressOf, listen, writePiece } from './loopback';
 import { omitUndefined } from '../core/values/omit-undefined';
-import { WORDINGS_PATH, type Wording } from '../util/wording';
+import { EARLIER_CASSETTE, WORDINGS_PATH, type Wording } from '../util/wording';
 import { refuseNewerFormat } from './cassette/earlier-formats';
 import { refuseUnknownOptions } from '../core/errors/ignored-options';
 
@@ -87,7 +87,7 @@ export class Cassette {
   private static readonly behind = new Map<string, Access>();
 
   /** The path of all addresses. A later cassette may get the same port, but never the same address. */
-  private readonly root = `/cadre-cassette-${randomBytes(8).toString('hex')}`;
+  private readonly root: string;
   private readonly inFlight = new Set<Promise<void>>();
   /** Incomplete exchanges by request. A later complete reply to the same request removes the entry. */
   private readonly broken = new Map<string, CassetteMiss>();
@@ -101,6 +101,7 @@ export class Cassette {
     private readonly access: Readonly<Record<CassetteProvider, Access>>,
     private readonly secrets: readonly string[],
   ) {
+    this.root = `/cadre-cassette-${randomBytes(8).toString('hex')}${tape.hasEarlierCheck ? EARLIER_CASSETTE : ''}`;
     for (const provider of CASSETTE_PROVIDERS) Cassette.behind.set(this.urlOf(provider), access[provider]);
     server.on('request', (request, response) => {
       void buffer(request)

@@ -4,7 +4,7 @@
  *
  * 1. API keys are checked but never stored. Scripts do not see them.
  * 2. A call is added to `calls` before its script runs, in order of arrival. An imitated model only counts its calls.
- * 3. A recovery check does not reach the script, and changes no number of a call.
+ * 3. A recovery check and its controls do not reach the script, and change no number of a call.
  */
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -12,6 +12,7 @@ import { buffer } from 'node:stream/consumers';
 import type { LanguageModelV3 } from '@ai-sdk/provider';
 import { inputInvalid } from '../core/errors/failures';
 import { assertNever, isRecord } from '../core/values/json';
+import { type RecoveryControl, findControl } from '../models/rules/recovery-controls';
 import { isRecoveryCheck } from '../models/rules/recovery-question';
 import { digest } from '../util/digest';
 import { addressOf, listen, writePiece } from './loopback';
@@ -79,6 +80,14 @@ export interface ScriptedModelOptions {
    * recovery: () => 'no'
    */
   readonly recovery?: Script;
+  /**
+   * Answers the controls that follow a recovery check: fixed situations that test the model's judgement. After a wrong
+   * answer, a person decides. Default: answers each one correctly.
+   *
+   * @example
+   * controls: () => 'yes' // a model that agrees to everything
+   */
+  readonly controls?: Script;
 }
 
 /** A call that reached the server. Times are in ms since 1970. */
@@ -112,6 +121,8 @@ export class ScriptedModel {
   readonly calls: ScriptedCall[] = [];
   /** The calls that the option `recovery` has answered. They are not in `calls`. */
   readonly recoveryChecks: ScriptedCall[] = [];
+  /** The controls that have followed those checks. They are not in `calls` either. */
+  readonly controlCalls: ScriptedCall[] = [];
   private readonly cache = new PromptCache();
   /** Hashes of the API keys, by the number of the call. */
   private readonly accounts = new Map<number, string>();
@@ -124,6 +135,7 @@ export class ScriptedModel {
     private readonly server: Server,
     private script: Script,
     private readonly recovery: Script,
+    private readonly controls: Script,
     private readonly key: string | undefined,
     private readonly strict: boolean,
     private readonly window: ContextWindow | undefined,
@@ -146,13 +158,14 @@ export class ScriptedModel {
       contextWindow,
       dropsMessages = false,
       recovery = () => 'yes',
+      controls = (request) => (readControl(request)?.isRecovered ? 'yes' : 'no'),
     }: ScriptedModelOptions = {},
   ): Promise<ScriptedModel> {
     const hasWindow = contextWindow !== undefined || dropsMessages;
     if (hasWindow && !(Number.isInteger(contextWindow) && Number(contextWindow) > 0))
       throw inputInvalid('`contextWindow`', 'a number of tokens', contextWindow);
     const window = contextWindow === undefined ? undefined : new ContextWindow(contextWindow, dropsMessages);
-    return new ScriptedModel(await listen(port), script, recovery, key, strict, window);
+    return new ScriptedModel(await listen(port), script, recovery, controls, key, strict, window);
   }
 
   /**
@@ -165,7 +178,7 @@ export class ScriptedModel {
   static imitate(
     model: string,
     script: Script,
-    options: Pick<ScriptedModelOptions, 'recovery'> = {},
+    options: Pick<ScriptedModelOptions, 'recovery' | 'controls'> = {},
   ): LanguageModelV3 {
     return imitateModel(model, async () => {
       const started = await ScriptedModel.start(script, { ...options, strict: true });
@@ -182,7 +195,8 @@ export class ScriptedModel {
 
   /** Number of calls in progress. */
   get inFlight(): number {
-    return [...this.calls, ...this.recoveryChecks].filter(({ endedAt }) => endedAt === undefined).length;
+    const calls = [...this.calls, ...this.recoveryChecks, ...this.controlCalls];
+    return calls.filter(({ endedAt }) => endedAt === undefined).length;
   }
 
   /** Replaces the script. Calls in progress keep the old one. */
@@ -275,7 +289,8 @@ export class ScriptedModel {
       if (!isCheck) this.droppedCalls += 1;
       return call;
     }
-    (isCheck ? this.recoveryChecks : this.calls).push(call);
+    const checks = readControl(request) ? this.controlCalls : this.recoveryChecks;
+    (isCheck ? checks : this.calls).push(call);
     this.accounts.set(request.call, accountOf(headers));
     response.once('finish', () => (call.answered = true));
     response.once('close', () => (call.endedAt = Date.now()));
@@ -285,7 +300,8 @@ export class ScriptedModel {
   /** Runs the script. If it throws, returns an error reply with status 400. */
   private async ask({ request }: ScriptedCall): Promise<ScriptedReply> {
     try {
-      return await (isRecoveryCheck(request.system) ? this.recovery : this.script)(request);
+      const check = readControl(request) ? this.controls : this.recovery;
+      return await (isRecoveryCheck(request.system) ? check : this.script)(request);
     } catch (error) {
       return {
         kind: 'error',
@@ -294,6 +310,10 @@ export class ScriptedModel {
       };
     }
   }
+}
+
+function readControl({ messages }: ScriptedRequest): RecoveryControl | undefined {
+  return findControl(messages[0]?.text ?? '');
 }
 
 /**

@@ -18,7 +18,9 @@ export type Wording = readonly [text: string, compared: Supplied | string];
 
 export const WORDINGS_PATH = '/wordings';
 const ADDRESS_VARIABLES = ['OPENAI_BASE_URL', 'ANTHROPIC_BASE_URL', 'CADRE_MODEL_URL'] as const;
-const CASSETTE_ADDRESS = /^http:\/\/[^/]+\/cadre-cassette-[0-9a-f]{16}(?=\/)/;
+/** The end of the address of a cassette that 0.8.0 or an earlier version has recorded. */
+export const EARLIER_CASSETTE = '-earlier';
+const CASSETTE_ADDRESS = /^http:\/\/[^/]+\/cadre-cassette-[0-9a-f]{16}(?:-earlier)?(?=\/)/;
 /** A program may define a tool for each request. */
 const FIXED_MAXIMUM = 1000;
 
@@ -51,6 +53,11 @@ export function readSupplied(text: string): Supplied | undefined {
 
 export function hasCassette(): boolean {
   return connect() !== undefined;
+}
+
+/** Returns true if a cassette of 0.8.0 or earlier is open. It lacks the model calls that today's final check adds. */
+export function hasEarlierCassette(): boolean {
+  return connect()?.addresses.some((address) => address.endsWith(EARLIER_CASSETTE)) === true;
 }
 
 /** Resolves when the cassette has all texts so far. Must run before a request is sent. */

@@ -369,6 +369,28 @@ describe('a cassette of an earlier version', () => {
     }
   });
 
+  test('a cassette of 0.8.0 keeps its final check, which has no controls and sends nothing back', async () => {
+    const input = z.object({ hotel: z.string() });
+    const run = ({ hotel }: z.infer<typeof input>) =>
+      hotel === 'Aurora' ? Promise.reject(new Error('Full')) : 'ok';
+    const tools = { book: { description: 'Books', input, trusted: true, run } };
+    const agent = modelAgent({ ...asker, model: 'openai/own', tools });
+    const record = await recording(({ turn }) => {
+      const hotels = [['Aurora', 'Astoria'], ['Bellavista']][turn - 1];
+      const toolCalls = hotels?.map((hotel) => ({ name: 'book', input: { hotel } }));
+      return toolCalls ? { kind: 'answer', toolCalls } : 'The Bellavista.';
+    });
+    await callAgent(agent, 'Book');
+    await record.close();
+    const { exchanges } = JSON.parse(readFileSync(path, 'utf8')) as { exchanges: unknown[] };
+    // Three answers, the answer that went back for the skipped call, the check and three controls.
+    expect(exchanges).toHaveLength(8);
+    writeFileSync(path, JSON.stringify({ cassette: 2, exchanges: [...exchanges.slice(0, 3), exchanges[4]] }));
+    const replay = await replaying();
+    expect((await callAgent(agent, 'Book')).output).toBe('The Bellavista.');
+    await replay.close();
+  });
+
   test.each([true, false])('can quote an answer with its commentary (streamed: %s)', async (stream) => {
     const agent = modelAgent({ ...asker, model: 'openai/own', stream });
     const record = await recording(() => ({ kind: 'answer', commentary: 'One moment.', text: 'Rome' }));

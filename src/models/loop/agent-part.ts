@@ -48,8 +48,14 @@ export interface AgentPart {
   save?(stored: readonly TranscriptChange[]): PartFields;
   /** Returns true if a chat must not stream the next answer, because {@link checkAnswer} may reject it. */
   holdsText?(conversation: Conversation): boolean;
+  /** Returns true if the log must also keep the completed reads of the latest answer. */
+  needsReads?(conversation: Conversation): boolean;
   /** Receives the outcomes of a step's tool calls, before the transcript counts them. */
-  afterTools?(conversation: Conversation, counts: readonly CallCount[]): void;
+  afterTools?(
+    conversation: Conversation,
+    counts: readonly CallCount[],
+    invalid?: readonly InvalidCall[],
+  ): void;
   /** Returns true to end the round, because {@link beforeRound} has messages to add. */
   interrupts?(conversation: Conversation, point: InterruptionPoint): Promise<boolean>;
 
@@ -92,6 +98,13 @@ export type InterruptionPoint =
   /** The answer has passed all checks. */
   | { readonly kind: 'answer' };
 
+/** A call that the AI SDK has refused, with its error. */
+export interface InvalidCall {
+  readonly toolName: string;
+  readonly input: unknown;
+  readonly error?: unknown;
+}
+
 export interface GivenAnswer {
   readonly end: LoopEnd;
   readonly ask: AskAside;
@@ -115,6 +128,8 @@ export interface UnfinishedWork {
   readonly steps: number;
   /** If present, the step fails with this error at once. The answer goes back only if a person retries the step. */
   readonly failure?: Error;
+  /** Present if the part itself limits how often the answer goes back. */
+  readonly hasOwnLimit?: true;
 }
 
 /** Asks the agent's model one question outside the conversation, and returns its text. `name` identifies the record. */

@@ -4,6 +4,7 @@ import { countAs } from '../../core/delegation/call-outcome';
 import { type CallCount, addCounts } from '../../core/delegation/work-report';
 import type { WithParts } from './part-list';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import type { InvalidCall } from './agent-part';
 import type { JudgedResult } from './call-log';
 
 /** An MCP server chooses the names of its tools. A name with other characters could imitate a part of the report. */
@@ -14,6 +15,7 @@ export function countCalls(
   conversation: WithParts<unknown>,
   messages: readonly ModelMessage[],
   declared: readonly string[],
+  invalid: readonly InvalidCall[],
 ): JudgedResult[] {
   const { tools, parts } = conversation;
   const { state } = conversation.transcript;
@@ -25,10 +27,18 @@ export function countCalls(
   const counts = results.map(
     ({ name, ending }): CallCount => ({ ...omitUndefined({ name }), [countAs(ending.outcome)]: 1 }),
   );
-  tools.log.add(messages, results);
-  parts.afterTools(conversation, counts);
+  tools.log.add(messages, parts.needsReads(conversation) ? results.map(keepCompletedRead) : results);
+  parts.afterTools(conversation, counts, invalid);
   if (counts.length > 0) state.calls = addCounts(state.calls ?? [], counts);
   return results;
+}
+
+/** Makes the log keep a completed read, which it otherwise drops. */
+function keepCompletedRead(judged: JudgedResult): JudgedResult {
+  const { started, ending } = judged;
+  if (started?.rights?.isLogged !== false || ending.outcome.kind !== 'completed') return judged;
+  const rights = { ...started.rights, isLogged: true };
+  return { ...judged, started: { ...started, rights }, ending: { ...ending, hasOnlyRead: true } };
 }
 
 function listResults({ content }: ModelMessage): ToolResultPart[] {

@@ -290,7 +290,8 @@ export class LoopRun implements AdaptedRun {
     const missingBefore = this.missingCalls;
     const { calls: logged } = this.conversation.tools.log;
     const position = logged.length;
-    const results = countCalls(this.conversation, messages, declared);
+    const invalid = step.toolCalls.filter((call) => call.invalid);
+    const results = countCalls(this.conversation, messages, declared, invalid);
     state.cutOff = trackCutOff(state, step);
     state.left -= 1;
     state.answers += 1;

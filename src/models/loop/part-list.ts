@@ -7,6 +7,7 @@ import type {
   EndedHandoff,
   GivenAnswer,
   InterruptionPoint,
+  InvalidCall,
   OfferedTools,
   PartFields,
   UnfinishedWork,
@@ -81,8 +82,16 @@ export class PartList implements Required<Omit<AgentPart, 'tools' | 'requiredCal
     return this.parts.some((part) => part.holdsText?.(conversation));
   }
 
-  afterTools(conversation: Conversation, counts: readonly CallCount[]): void {
-    for (const part of this.parts) part.afterTools?.(conversation, counts);
+  needsReads(conversation: Conversation): boolean {
+    return this.parts.some((part) => part.needsReads?.(conversation));
+  }
+
+  afterTools(
+    conversation: Conversation,
+    counts: readonly CallCount[],
+    invalid?: readonly InvalidCall[],
+  ): void {
+    for (const part of this.parts) part.afterTools?.(conversation, counts, invalid);
   }
 
   async interrupts(conversation: Conversation, point: InterruptionPoint): Promise<boolean> {

@@ -56,7 +56,7 @@ export function requestMoreWork(
   const last = state.sentBack ?? { times: 0, missing, completed };
   const hasProgressed = work.kind === 'calls' ? missing < last.missing : completed > last.completed;
   let times = hasProgressed ? 0 : last.times;
-  const obstacle = ended ?? findObstacle(state, work, times);
+  const obstacle = work.hasOwnLimit ? undefined : (ended ?? findObstacle(state, work, times));
   if (obstacle !== undefined || work.failure !== undefined) {
     if (models.hasSent || state.retries >= context.resolutions) {
       if (work.failure !== undefined) throw work.failure;

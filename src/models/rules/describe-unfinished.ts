@@ -1,4 +1,4 @@
-/** The texts about unfinished work: the failure of the step, and the request with which a person's retry continues it. */
+/** The texts about unfinished work: the failure of the step, and the requests with which an answer goes back. */
 import { CUT_OFFS } from '../../core/delegation/report-line';
 import type { CutOff } from '../../core/delegation/work-report';
 import { CadreError } from '../../core/errors/failures';
@@ -14,6 +14,8 @@ import { showCall, withoutEqual } from './recovery-check';
 /** The reasons why the work behind an answer is unfinished. At least one is present. */
 export interface Shortfall {
   readonly open: readonly (EndedCall & { readonly rights?: CallRights })[];
+  /** The calls that have completed after the first open write. */
+  readonly completed: readonly EndedCall[];
   readonly cutOff: CutOff | undefined;
   /** The paths of the files with conflict markers. */
   readonly conflicts: readonly string[];
@@ -44,10 +46,8 @@ export function makeIncompleteError({ open, cutOff, conflicts }: Shortfall, answ
 /** The request quotes no error, because the model would read that untrusted text as Cadre's. */
 export function describeUnfinished(shortfall: Shortfall, answer: string): UnfinishedWork {
   const { open, cutOff, conflicts } = shortfall;
-  const calls = withoutEqual(open.map(showCall)).slice(0, CALLS_IN_REQUEST);
   const problems = [
-    calls.length > 0 &&
-      `these calls did not complete: ${calls.map(({ name, input }) => `${name} ${input}`).join(', ')}`,
+    open.length > 0 && `these calls did not complete: ${listCalls(open)}`,
     cutOff && 'you had to answer before your work was done',
     conflicts.length > 0 && `these files have conflict markers: ${listPaths(conflicts)}`,
   ];
@@ -58,6 +58,28 @@ export function describeUnfinished(shortfall: Shortfall, answer: string): Unfini
     steps: CALLS_TO_FINISH,
     failure: makeIncompleteError(shortfall, answer),
   };
+}
+
+export function describeSkipped(skipped: readonly EndedCall[]): UnfinishedWork {
+  return {
+    kind: 'openWork',
+    problem: `these calls did not run, because an earlier call had failed: ${listCalls(skipped)}`,
+    remedy: 'Make those that are still right and needed, without repeating completed calls, and then answer.',
+    steps: CALLS_TO_FINISH,
+    hasOwnLimit: true,
+  };
+}
+
+/** Returns the request after a person has sent the answer back. */
+export function describeContinued(shortfall: Shortfall, answer: string, note: string): UnfinishedWork {
+  const { failure: _failure, remedy, ...work } = describeUnfinished(shortfall, answer);
+  const ofPerson = note === '' ? '' : ` A person who has checked your work writes: ${note}`;
+  return { ...work, remedy: remedy + ofPerson, hasOwnLimit: true };
+}
+
+function listCalls(calls: readonly EndedCall[]): string {
+  const shown = withoutEqual(calls.map(showCall)).slice(0, CALLS_IN_REQUEST);
+  return shown.map(({ name, input }) => `${name} ${input}`).join(', ');
 }
 
 function listPaths(paths: readonly string[]): string {

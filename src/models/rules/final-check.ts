@@ -4,7 +4,8 @@
  * 1. Work is unfinished if a write is open, if a limit has cut the agent off after a write, or if a merge has left
  *    conflict markers. A write that the answer has only as text is open too.
  * 2. Unfinished work fails the step. In a chat turn, or if a model has called the agent, the step only reports it.
- * 3. A handoff passes open work on to the next model agent. After a handoff to code, this agent checks it.
+ * 3. If the records do not decide, the step waits for a person. `open-writes.ts` and `judge-work.ts` have the rules.
+ * 4. A handoff passes open work on to the next model agent. After a handoff to code, this agent checks it.
  */
 import { isModelAgent } from '../../activities/definition/model-agent-mark';
 import { type CallOutcome, countAs, hasWorked, readRemains } from '../../core/delegation/call-outcome';
@@ -13,10 +14,20 @@ import { oneLine } from '../../core/text/one-line';
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import { assertNever } from '../../core/values/json';
 import type { EndedCall } from '../../storage/transcript/ended-call';
+import { hasEarlierCassette } from '../../util/wording';
 import type { Delegates } from '../delegation/delegates';
 import { isReadOnly } from '../delegation/is-read-only';
-import type { AgentPart, AskAside, EndedHandoff, GivenAnswer, UnfinishedWork } from '../loop/agent-part';
+import type {
+  AgentPart,
+  AskAside,
+  EndedHandoff,
+  GivenAnswer,
+  InvalidCall,
+  UnfinishedWork,
+} from '../loop/agent-part';
 import { haveCompleted } from '../loop/find-dropped-call';
+import { CALLS_TO_FINISH } from '../loop/last-call';
+import type { LoopEnd } from '../loop/loop-end';
 import { REPAIRS_MAXIMUM } from '../loop/read-answer';
 import type { Conversing } from '../loop/transcript';
 import { listCallsInText } from '../output/call-text';
@@ -24,11 +35,19 @@ import type { PartSetup } from '../part-setup';
 import type { AgentTools } from '../tools/agent-tools';
 import { type RightsResolver, isCheckedWrite } from '../tools/call-rights';
 import { listMarkedFiles } from '../workspace/conflict-markers';
-import { type Shortfall, describeUnfinished, makeIncompleteError } from './describe-unfinished';
+import { type CheckedAnswer, askAboutWork } from './ask-about-work';
+import {
+  describeContinued,
+  describeSkipped,
+  describeUnfinished,
+  makeIncompleteError,
+} from './describe-unfinished';
+import { findEarlierOpenWrites, hasEarlierOpenWrite } from './earlier-open-writes';
 import { hasHandedWork, readHandedWork, storeHandedWork } from './handed-work';
+import { hasCompletedMax } from './has-completed-max';
+import { type Work, judgeWork } from './judge-work';
 import { type DeclaredRights, markOpenWrites } from './mark-open-writes';
-import { type OpenWrites, findOpenWrites } from './open-writes';
-import { hasRecovered } from './recovery-check';
+import { findOpenWrites } from './open-writes';
 
 type Conversation = Conversing<unknown>;
 
@@ -55,29 +74,50 @@ class FinalCheck implements AgentPart {
     return Promise.resolve();
   }
 
-  afterTools(conversation: Conversation, counts: readonly CallCount[]): void {
-    const { context, tools } = conversation;
-    if (hasCurrentTerms(conversation)) markOpenWrites(tools, this.declared, hasHandedWork(context));
+  needsReads({ context, tools }: Conversation): boolean {
+    return hasHandedWork(context) || tools.log.calls.some(({ isOpen }) => isOpen);
+  }
+
+  afterTools(
+    conversation: Conversation,
+    counts: readonly CallCount[],
+    invalid: readonly InvalidCall[] = [],
+  ): void {
+    if (hasCurrentTerms(conversation))
+      markOpenWrites(conversation.tools, {
+        declared: this.declared,
+        followsOpenWrite: hasHandedWork(conversation.context),
+        invalid,
+        isHandoff: (name) => this.delegates.get(name)?.isHandoff === true,
+      });
     // The next answer is new, even if this one was requested without the check.
     if (counts.length > 0) this.applyCurrentTerms(conversation);
   }
 
   async checkAnswer(
     conversation: Conversation,
-    { reading, text, ask }: GivenAnswer,
+    { reading, text, ask, end }: GivenAnswer,
   ): Promise<UnfinishedWork | undefined> {
     if ('problem' in reading) return undefined;
     const dropped = typeof reading.value === 'string' ? this.listDroppedWrites(conversation, text) : [];
-    const shortfall = await this.findShortfall(conversation, ask, this.findCutOff(conversation), dropped);
-    if (shortfall === undefined || this.reportInsteadOfFailing(conversation)) return undefined;
-    // The conversation continues only after a person's retry, which gives the model new steps.
-    conversation.transcript.state.cutOff = undefined;
-    return describeUnfinished(shortfall, text);
+    const work = { ...(await this.readWork(conversation, dropped)), cutOff: this.findCutOff(conversation) };
+    const { state } = conversation.transcript;
+    if (work.skipped.length > 0 && canReturnSkipped(conversation, end)) {
+      state.hasReturnedSkipped = true;
+      return describeSkipped(work.skipped);
+    }
+    const ending = await this.settle(conversation, work, ask, { answer: text, canContinue: true });
+    if (ending === 'accepted') return undefined;
+    // The conversation continues only after a person's answer or retry, which gives the model new steps.
+    state.cutOff = undefined;
+    if (ending === 'failed') return describeUnfinished(work, text);
+    Object.assign(state, { continuedByPerson: (state.continuedByPerson ?? 0) + 1, left: state.maxSteps });
+    return describeContinued(work, text, ending.note);
   }
 
   async beforeHandoff(conversation: Conversation): Promise<object> {
-    const { writes, conflicts } = await this.readWork(conversation);
-    return storeHandedWork(conversation.context, writes, conflicts.length > 0);
+    const work = await this.readWork(conversation);
+    return storeHandedWork(conversation.context, work, work.conflicts.length > 0);
   }
 
   async afterHandoff(conversation: Conversation, { output, ask }: EndedHandoff): Promise<void> {
@@ -91,9 +131,29 @@ class FinalCheck implements AgentPart {
     // The code agent has run after all calls of this agent, and may have made up for them.
     const excerpt = { input: oneLine(next.description, OUTPUT_LENGTH), result: oneLine(text, OUTPUT_LENGTH) };
     const later = isReadOnly(next) ? [] : [{ ...handoff, answer: Infinity, excerpt }];
-    const shortfall = await this.findShortfall(conversation, ask, undefined, later);
-    if (shortfall !== undefined && !this.reportInsteadOfFailing(conversation))
-      throw makeIncompleteError(shortfall, text);
+    const work = await this.readWork(conversation, later);
+    const ending = await this.settle(conversation, work, ask, { answer: text, canContinue: false });
+    if (ending !== 'accepted') throw makeIncompleteError(work, text);
+  }
+
+  /** Returns the note of a person who has sent the answer back. Throws WorkRejected if that person undoes the task. */
+  private async settle(
+    conversation: Conversation,
+    work: Work,
+    ask: AskAside,
+    given: CheckedAnswer,
+  ): Promise<'accepted' | 'failed' | { readonly note: string }> {
+    const isReported = onlyReports(conversation);
+    const judgement = await judgeWork(conversation, work, ask, isReported);
+    if (judgement === 'finished') return 'accepted';
+    if (isReported) {
+      markUnfinished(conversation);
+      return 'accepted';
+    }
+    if (judgement === 'unfinished') return 'failed';
+    const decision = await askAboutWork(conversation, work, judgement, given);
+    if (decision === undefined) return 'failed';
+    return decision.choice === 'keep' ? 'accepted' : decision;
   }
 
   /** Returns an open call for each write that the answer has as text, if the model has never really called it. */
@@ -107,7 +167,8 @@ class FinalCheck implements AgentPart {
     const excerpt = {
       input: '(only as text)',
       result: 'The model wrote the call as text, so it did not run',
-    };
+      version: 2,
+    } as const;
     const outcome = { kind: 'refused', effect: 'none' } as const;
     return listCallsInText(text)
       .filter(isMissing)
@@ -121,31 +182,19 @@ class FinalCheck implements AgentPart {
     Object.assign(conversation.transcript.state, { checksWork: true, uncheckedCalls: length || undefined });
   }
 
-  /** Returns undefined if the work is finished. Makes the recovery check only if nothing else decides. */
-  private async findShortfall(
-    conversation: Conversation,
-    ask: AskAside,
-    cutOff: CutOff | undefined,
-    later: readonly EndedCall[] = [],
-  ): Promise<Shortfall | undefined> {
-    const { writes, conflicts } = await this.readWork(conversation, later);
-    const shortfall = { open: writes.open, cutOff, conflicts };
-    if (cutOff !== undefined || conflicts.length > 0) return shortfall;
-    if (writes.open.length === 0) return undefined;
-    return writes.mayBeReplaced && (await hasRecovered(conversation, writes, ask)) ? undefined : shortfall;
-  }
-
-  private async readWork(
-    conversation: Conversation,
-    later: readonly EndedCall[] = [],
-  ): Promise<{ readonly writes: OpenWrites; readonly conflicts: readonly string[] }> {
+  private async readWork(conversation: Conversation, later: readonly EndedCall[] = []): Promise<Work> {
     const { context, tools } = conversation;
     const handed = await readHandedWork(context);
-    const writes = findOpenWrites([...handed.calls, ...tools.log.calls, ...later]);
-    if (!handed.hasConflicts && !this.mayHaveMerged(conversation)) return { writes, conflicts: [] };
+    const calls = [...handed.calls, ...tools.log.calls, ...later];
+    const hasEarlierTerms = hasEarlierCassette() || hasEarlierOpenWrite(calls);
+    const writes = hasEarlierTerms
+      ? findEarlierOpenWrites(calls)
+      : findOpenWrites(calls, (name) => hasCompletedMax(tools, name));
+    const work = { ...writes, hasEarlierTerms, cutOff: undefined, conflicts: [] };
+    if (!handed.hasConflicts && !this.mayHaveMerged(conversation)) return work;
     tools.workspace?.takeMerges();
     const folder = tools.workspace?.version ?? context.workspace;
-    return { writes, conflicts: folder ? await listMarkedFiles(context.artifacts, folder) : [] };
+    return { ...work, conflicts: folder ? await listMarkedFiles(context.artifacts, folder) : [] };
   }
 
   /** Returns true if delegates have worked on the workspace in parallel. Only their changes can collide. */
@@ -168,21 +217,16 @@ class FinalCheck implements AgentPart {
         ({ outcome, rights, hasOnlyRead }) =>
           hasWorked(outcome) && rights.writes === 'outside' && !hasOnlyRead,
       );
-    return hasWritten ? cutOff : undefined;
+    return hasWritten && !this.hasCompletedAllWrites(conversation) ? cutOff : undefined;
   }
 
-  /** Returns true, and marks the step's report, if a user or a calling model decides what happens next. */
-  private reportInsteadOfFailing({ attempt, context, transcript, tools }: Conversation): boolean {
-    if (attempt.isReadByModel !== true && turnOfTask(context.task) === undefined) return false;
-    const writes = (tools.history?.listEnded() ?? []).filter(({ writesOutside }) => writesOutside);
-    const isPartlyDone = writes.some(({ outcome }) => mayBeComplete(outcome));
-    const hasEffect = writes.some(({ outcome }) => readRemains(outcome).effect !== 'none');
-    Object.assign(transcript.state, {
-      isUnfinished: true,
-      isPartlyDone: isPartlyDone || undefined,
-      isUncertain: (!isPartlyDone && hasEffect) || undefined,
-    });
-    return true;
+  /** Returns true if the option `calls` allows no further write, so that a cut-off has prevented none. */
+  private hasCompletedAllWrites({ tools }: Conversation): boolean {
+    if (tools.counter === undefined || hasEarlierCassette()) return false;
+    const writes = Object.keys(tools.counter.completed).filter((name) =>
+      isCheckedWrite(this.rights.resolveTool(name)),
+    );
+    return writes.every((name) => hasCompletedMax(tools, name));
   }
 
   private delegateOf({ name }: EndedCall): ReturnType<Delegates['get']> {
@@ -190,7 +234,31 @@ class FinalCheck implements AgentPart {
   }
 }
 
-/** Returns true if a call has completed a write. An MCP server that has not answered may have, and so may `once`. */
+/** Returns true if a user or a calling model decides what happens after unfinished work. */
+function onlyReports({ attempt, context }: Conversation): boolean {
+  return attempt.isReadByModel === true || turnOfTask(context.task) !== undefined;
+}
+
+/** Returns true if the model can still make the skipped writes, and has not been asked for them yet. */
+function canReturnSkipped(conversation: Conversation, { isStopped, stepsBeforeStop }: LoopEnd): boolean {
+  const { hasReturnedSkipped, cutOff, left } = conversation.transcript.state;
+  if (onlyReports(conversation) || hasReturnedSkipped || cutOff !== undefined || isStopped) return false;
+  return Math.min(left, stepsBeforeStop) >= CALLS_TO_FINISH;
+}
+
+/** Marks the step's report. */
+function markUnfinished({ transcript, tools }: Conversation): void {
+  const writes = (tools.history?.listEnded() ?? []).filter(({ writesOutside }) => writesOutside);
+  const isPartlyDone = writes.some(({ outcome }) => mayBeComplete(outcome));
+  const hasEffect = writes.some(({ outcome }) => readRemains(outcome).effect !== 'none');
+  Object.assign(transcript.state, {
+    isUnfinished: true,
+    isPartlyDone: isPartlyDone || undefined,
+    isUncertain: (!isPartlyDone && hasEffect) || undefined,
+  });
+}
+
+/** Returns true if a call has completed a write. An unanswered one may have, and so may `once`. */
 function mayBeComplete(outcome: CallOutcome): boolean {
   switch (outcome.kind) {
     case 'completed':

@@ -22,7 +22,7 @@ import type { LoggedCall } from '../loop/call-log';
 import type { CheckedWork } from '../loop/conversation-options';
 import type { Conversing } from '../loop/transcript';
 import { isCheckedWrite } from '../tools/call-rights';
-import { wasCompleted } from './open-writes';
+import { wasCompleted } from './was-completed';
 
 export interface WarningSource extends Pick<Conversing<unknown>, 'attempt' | 'transcript' | 'tools'> {
   /** The names of all tools and delegates of the agent. */

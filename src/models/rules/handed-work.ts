@@ -2,13 +2,13 @@
 import type { AgentContext } from '../../activities/agent-context';
 import type { Stored } from '../../core/values/stored';
 import { load, store } from '../../storage/stored-values';
-import type { EndedCall } from '../../storage/transcript/ended-call';
+import type { CallExcerpt, EndedCall } from '../../storage/transcript/ended-call';
 import { type StoredCall, decodeCall, encodeCall } from '../../storage/transcript/stored-call';
 import type { OpenWrites } from './open-writes';
 
 /** Stored data, so only add fields. */
 export interface HandedWork<Call = EndedCall> {
-  /** The open writes and the completed ones after them. Their `answer` is negative, so they precede all new calls. */
+  /** The open writes and the completed calls after them. Their `answer` is negative, so they precede all new calls. */
   readonly calls: readonly Call[];
   /** Present if the workspace has conflict markers. */
   readonly hasConflicts?: true;
@@ -27,7 +27,12 @@ export async function storeHandedWork(
   hasConflicts: boolean,
 ): Promise<HandedField> {
   if (open.length === 0 && !hasConflicts) return {};
-  const sorted = [...open, ...completed].toSorted((one, other) => one.answer - other.answer);
+  // A call that has repaired one write must not repair a second one after the handoff.
+  const spent = completed.map(({ excerpt, ...call }): EndedCall => {
+    const { fields: _fields, ...shown } = excerpt as CallExcerpt;
+    return { ...call, input: '', excerpt: shown };
+  });
+  const sorted = [...open, ...spent].toSorted((one, other) => one.answer - other.answer);
   const end = (sorted.at(-1)?.answer ?? 0) + 1;
   const calls = sorted.map(({ warnings: _warnings, ...call }) =>
     encodeCall({ ...call, answer: call.answer - end }),

@@ -6,22 +6,34 @@ import { oneLine } from '../../core/text/one-line';
 import { assertNever } from '../../core/values/json';
 import type { CallExcerpt } from '../../storage/transcript/ended-call';
 import { withoutMarks } from '../../util/untrusted';
+import { hashInput } from '../gate/writes';
+import type { InvalidCall } from '../loop/agent-part';
 import type { LatestCall } from '../loop/call-log';
 import { type CallRights, UNKNOWN_RIGHTS, isCheckedWrite } from '../tools/call-rights';
 import type { ToolRun } from '../tools/tool-run';
+import { hashValidFields } from './input-fields';
 
 const EXCERPT_LENGTH = 300;
 
 /** The rights of all tools and delegates of an agent, by name. */
 export type DeclaredRights = ReadonlyMap<string, CallRights>;
 
-/**
- * Marks the open writes among the calls of the latest answer. From the first one on, it also keeps excerpts for the
- * recovery check. `followsOpenWrite`: true if a handoff has passed one on.
- */
-export function markOpenWrites(tools: ToolRun, declared: DeclaredRights, followsOpenWrite: boolean): void {
+export interface MarkingFacts {
+  readonly declared: DeclaredRights;
+  /** True if a handoff has passed an open write on. */
+  readonly followsOpenWrite: boolean;
+  readonly invalid: readonly InvalidCall[];
+  readonly isHandoff: (name: string) => boolean;
+}
+
+/** Marks the open writes among the calls of the latest answer. From the first one on, it also keeps excerpts of completed calls. */
+export function markOpenWrites(tools: ToolRun, facts: MarkingFacts): void {
   const { log, isTaskFull } = tools;
-  const needsExcerpts = followsOpenWrite || log.calls.some(({ isOpen }) => isOpen);
+  const { declared, followsOpenWrite } = facts;
+  const earlier = log.calls.filter(({ isOpen }) => isOpen);
+  const needsExcerpts = followsOpenWrite || earlier.length > 0;
+  const mayCorrect = (name: string): boolean =>
+    followsOpenWrite || earlier.some((call) => call.name === name && call.outcome.kind === 'invalid');
   for (const latest of log.latest) {
     const { call, toolName, isOfProvider } = latest;
     const { name, outcome, hasRun } = call;
@@ -29,13 +41,37 @@ export function markOpenWrites(tools: ToolRun, declared: DeclaredRights, follows
     if (name === undefined && declared.has(toolName) && !hasRun) continue;
     const isUndeclared = name === undefined && !declared.has(toolName);
     const rights = isUndeclared ? describeUndeclared(declared) : latest.rights;
-    if (!isCheckedWrite(rights)) continue;
+    const isWrite = isCheckedWrite(rights);
+    // The agent's own workspace and memory show nothing about the outside world.
+    const isOwn = tools.isDroppedWithAgent(toolName);
+    const isRead = rights.writes === 'nothing' && !isOwn && !facts.isHandoff(toolName);
     const isTolerated = isOfProvider || rights.isTolerated;
-    if (!isTolerated && leavesWorkOpen(outcome, isTaskFull))
-      log.amend(call, { isOpen: true, excerpt: makeExcerpt(latest) });
-    else if (needsExcerpts && countAs(outcome) === 'done' && !isRepeat(outcome))
-      log.amend(call, { excerpt: makeExcerpt(latest) });
+    if (isWrite && !isTolerated && leavesWorkOpen(outcome, isTaskFull))
+      log.amend(call, { isOpen: true, excerpt: describeOpenWrite(latest, facts.invalid) });
+    else if ((isWrite || isRead) && needsExcerpts && countAs(outcome) === 'done' && !isRepeat(outcome))
+      log.amend(call, { excerpt: describeLaterCall(latest, isRead, mayCorrect(toolName)) });
   }
+}
+
+function describeOpenWrite(latest: LatestCall, invalid: readonly InvalidCall[]): CallExcerpt {
+  const { call, toolName } = latest;
+  const excerpt = { ...makeExcerpt(latest), version: 2 } as const;
+  if (call.outcome.kind !== 'invalid' || call.name === undefined) return excerpt;
+  const found = invalid.find((one) => one.toolName === toolName && hashInput(one.input) === call.input);
+  return { ...excerpt, fields: hashValidFields(latest.input, found?.error) };
+}
+
+function describeLaterCall(latest: LatestCall, isRead: boolean, mayCorrect: boolean): CallExcerpt {
+  return {
+    ...makeExcerpt(latest),
+    ...(isRead && { read: isTrustedResult(latest) ? 'trusted' : 'untrusted' }),
+    ...(mayCorrect && { fields: hashValidFields(latest.input) }),
+  };
+}
+
+/** A trusted tool may pass on untrusted text, which then has marks. */
+function isTrustedResult({ rights, output }: LatestCall): boolean {
+  return rights.granted.trusted === true && !JSON.stringify(output).includes('<untrusted id=');
 }
 
 /** An undeclared tool may be any of the agent's writes, so its failure is tolerated only if all of theirs are. */

@@ -24,7 +24,7 @@ export interface EndedCall {
   readonly warnings?: readonly TaskWarning[];
   /** Present for a write whose work must still be done. A later call may do it. See `models/rules/open-writes.ts`. */
   readonly isOpen?: true;
-  /** Present for such a write, and for the writes that have completed after it. */
+  /** Present for such a write, and for the writes and reads that have completed after it. */
   readonly excerpt?: CallExcerpt;
 }
 
@@ -32,4 +32,13 @@ export interface EndedCall {
 export interface CallExcerpt {
   readonly input: string;
   readonly result: string;
+  /** Present for an open write, unless 0.8.0 has marked it. */
+  readonly version?: 2;
+  /** Present for a call that has only read: the trust of its result. */
+  readonly read?: 'trusted' | 'untrusted';
+  /** The valid fields of an invalid input, or all fields of a call that may correct one. */
+  readonly fields?: FieldHashes;
 }
+
+/** The hash of each field's value, by the hash of its path. */
+export type FieldHashes = Readonly<Record<string, string>>;

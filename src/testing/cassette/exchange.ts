@@ -34,8 +34,8 @@ const exchangeSchema = z.object({
   }),
 });
 
-/** Format of the file. `cassette` is 1 in the files of 0.7.0 and earlier. */
-export const fileSchema = z.object({ cassette: z.literal([1, 2]), exchanges: z.array(exchangeSchema) });
+/** Format of the file. `cassette` is 1 in the files of 0.7.0 and earlier, and 2 after their upgrade and in those of 0.8.0. */
+export const fileSchema = z.object({ cassette: z.literal([1, 2, 3]), exchanges: z.array(exchangeSchema) });
 
 export type CassetteFile = z.infer<typeof fileSchema>;
 export type Exchange = z.infer<typeof exchangeSchema>;

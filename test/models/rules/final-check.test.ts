@@ -2,20 +2,29 @@
 import { z } from 'zod';
 import { type AnyAgent, defineAgent, defineTask, defineTeam, modelAgent } from '../../../src';
 import { isClearYes } from '../../../src/models/rules/recovery-question';
-import { ScriptedModel, callTask } from '../../../src/testing';
+import { type Script, ScriptedModel, type ScriptedRequest, callTask } from '../../../src/testing';
 import { type Move, playing, write } from '../../support/folders';
 
 let script = playing({});
 let verdict: string;
 let questions: string[];
+let sentBack: string[];
 let standing: Map<string, string>;
 /** The number of times that the item `flaky` still fails. */
 let faults: number;
 beforeEach(() => {
-  [verdict, questions, standing, faults] = ['yes', [], new Map(), 1];
+  [verdict, questions, sentBack, standing, faults] = ['yes', [], [], new Map(), 1];
 });
 
-const model = ScriptedModel.imitate('openai/gpt-6-luna', (request) => script(request), {
+/** An answer that goes back is repeated, because `playing` would start its moves again. */
+function reply(request: ScriptedRequest): ReturnType<Script> {
+  const last = request.messages.at(-1)?.text ?? '';
+  if (!last.startsWith('Your last answer was not used: these calls')) return script(request);
+  sentBack.push(last);
+  return 'done';
+}
+
+const model = ScriptedModel.imitate('openai/gpt-6-luna', reply, {
   recovery({ messages }) {
     questions.push(messages[0]?.text ?? '');
     return verdict;
@@ -37,6 +46,7 @@ const tools = {
     run: ({ item }: { item: string }) => item.repeat(item === 'full' ? -1 : 1),
   },
   mail: { ...described, run: perform },
+  pay: { ...described, input: input.extend({ dollars: z.number() }), run: perform },
   click: { ...described, run: perform, repeatable: true },
   notify: { ...described, run: perform, onFailure: 'return' as const },
   book: {
@@ -46,6 +56,7 @@ const tools = {
   },
 };
 const use = (name: string, item: unknown = 'a') => ({ name, input: { item } });
+const pay = (item: string, dollars: unknown) => ({ name: 'pay', input: { item, dollars } });
 const transfer = (name: string) => ({ name: `transfer_to_${name}`, input: {} });
 
 const modelOf = (name: string, more: object = {}): AnyAgent =>
@@ -93,7 +104,32 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
   ],
   ['a failure after an equal call', 'fails', { lead: [use('click', 'once'), use('click', 'once')] }],
   ['a failure next to a completed write', 'fails', { lead: [[use('book'), full]] }],
-  ['a failure before a read', 'fails', { lead: [full, use('look')] }],
+  [
+    'a failure after an equal call of its answer',
+    'fails',
+    { lead: [[use('click', 'once'), use('click', 'once')]] },
+  ],
+  ['a failure before a read', 'asks', { lead: [full, use('look')] }],
+  ['a failure before a failed read', 'fails', { lead: [full, use('look', 'full')] }],
+  ['a failure next to a read', 'fails', { lead: [[use('look'), full]] }],
+  [
+    'a failure before the last call that `calls` allows',
+    'completes',
+    { lead: [full, use('book')] },
+    lead({ calls: { book: 1 } }),
+  ],
+  [
+    'a failure before a call below `max`',
+    'asks',
+    { lead: [full, use('book')] },
+    lead({ calls: { book: { max: 2 } } }),
+  ],
+  [
+    'a failure before a repeated call that fills `max`',
+    'asks',
+    { lead: [full, use('book'), use('book')] },
+    lead({ calls: { book: { max: 2 } } }),
+  ],
   ['a failure before another write', 'asks', { lead: [full, use('book')] }],
   ['two failures before another write', 'asks', { lead: [full, use('mail', 'full'), use('book')] }],
   ['a second failure after that write', 'fails', { lead: [full, use('book'), use('mail', 'full')] }],
@@ -119,6 +155,19 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
   ['a failure that `check` accepts', 'fails', { lead: [full] }, lead({ check: () => undefined })],
   ['an invalid input', 'fails', { lead: [use('mail', 5)] }],
   ['a corrected input', 'completes', { lead: [use('mail', 5), use('mail')] }],
+  ['a corrected field', 'completes', { lead: [pay('a', 'five'), pay('a', 5)] }],
+  ['an invalid input before another job', 'asks', { lead: [pay('a', 'five'), pay('b', 5)] }],
+  [
+    'a corrected name of a field',
+    'completes',
+    { lead: [{ name: 'mail', input: { thing: 'a' } }, use('mail')] },
+  ],
+  [
+    'a wrong name of a field before another job',
+    'asks',
+    { lead: [{ name: 'mail', input: { thing: 'b' } }, use('mail')] },
+  ],
+  ['an invented lookup before a real one', 'asks', { lead: [use('status', 'b'), use('look')] }],
   ['a misspelled name', 'fails', { lead: [use('mial')] }],
   [
     'a misspelled name with only optional writes',
@@ -153,6 +202,24 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
   ],
 
   ['a limit after a write', 'fails', { lead: [use('book')] }, lead({ maxSteps: 2 })],
+  [
+    'a limit after all writes that `calls` allows',
+    'completes',
+    { lead: [use('book')] },
+    modelOf('lead', { tools: { look: tools.look, book: tools.book }, calls: { book: 1 }, maxSteps: 2 }),
+  ],
+  [
+    'a limit before a write without a `max`',
+    'fails',
+    { lead: [use('book')] },
+    lead({ calls: { book: 1 }, maxSteps: 2 }),
+  ],
+  [
+    'a limit below `max`',
+    'fails',
+    { lead: [use('book')] },
+    modelOf('lead', { tools: { book: tools.book }, calls: { book: { max: 2 } }, maxSteps: 2 }),
+  ],
   ['a limit after reads', 'completes', { lead: [use('look')] }, lead({ maxSteps: 2 })],
   [
     'a limit after edits in a workspace',
@@ -242,6 +309,13 @@ const CASES: [string, Result, Record<string, Move[]>, AnyAgent?][] = [
     { lead: [full, transfer('second')], second: [use('book')] },
     handing(),
   ],
+  ['a read after a handoff', 'asks', { lead: [full, transfer('second')], second: [use('look')] }, handing()],
+  [
+    'a corrected field after a handoff',
+    'completes',
+    { lead: [pay('a', 'five'), transfer('second')], second: [pay('a', 5)] },
+    handing(),
+  ],
   ['another write before a handoff', 'asks', { lead: [full, use('book'), transfer('second')] }, handing()],
   ['a handoff to code', 'asks', { lead: [full, transfer('staff')] }, handing(staff())],
   [
@@ -283,6 +357,18 @@ test("the failure has the tool's error and the model's answer, and the step is u
     'A call of book did not complete: Sold out. The answer was: Your trip is booked.',
   );
   expect(standing.size).toBe(0);
+});
+
+test('a skipped write goes back once, and the step fails if the model leaves it', async () => {
+  expect(await settle(play({ lead: [[full, use('mail')]] }))).toBe('fails');
+  expect(sentBack).toEqual([expect.stringContaining('an earlier call had failed: mail {"item":"a"}')]);
+});
+
+test.each([
+  ['that the model has tried again', { lead: [[full, use('mail', 'full')], use('mail', 'full')] }],
+  ['of a delegate', { lead: [use('clerk')], clerk: [[full, use('mail')]] }],
+])('a skipped write %s does not go back', async (_name, moves) => {
+  expect([await settle(play(moves)), sentBack]).toEqual(['fails', []]);
 });
 
 test("the recovery check shows the request and the calls, but not the model's claim", async () => {
