@@ -24,13 +24,17 @@ export function countCalls(
     const isNamed = declared.includes(toolName) && PLAIN_NAME.test(toolName);
     return { result, name: isNamed ? toolName : undefined, ...tools.log.judge(result, all.slice(index + 1)) };
   });
-  const counts = results.map(
-    ({ name, ending }): CallCount => ({ ...omitUndefined({ name }), [countAs(ending.outcome)]: 1 }),
-  );
+  const counts = results.map(toCount);
+  // Such a read must not meet the `min` of its tool's writes.
+  const ofParts = results.map((one) => (one.started?.rights?.decided?.effect === 'read' ? {} : toCount(one)));
   tools.log.add(messages, parts.needsReads(conversation) ? results.map(keepCompletedRead) : results);
-  parts.afterTools(conversation, counts, invalid);
+  parts.afterTools(conversation, ofParts, invalid);
   if (counts.length > 0) state.calls = addCounts(state.calls ?? [], counts);
   return results;
+}
+
+function toCount({ name, ending }: JudgedResult): CallCount {
+  return { ...omitUndefined({ name }), [countAs(ending.outcome)]: 1 };
 }
 
 /** Makes the log keep a completed read, which it otherwise drops. */

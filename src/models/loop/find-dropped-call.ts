@@ -1,5 +1,5 @@
 /** Recognises a dropped call. `dropped-call.ts` defines the term, and sends such an answer back. */
-import { hasFailedWithEffect } from '../../core/delegation/call-outcome';
+import { countAs, hasFailedWithEffect } from '../../core/delegation/call-outcome';
 import { mayHaveChanged } from '../gate/writes';
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { HoldTest } from '../streams/live-answers';
@@ -46,8 +46,11 @@ export function haveCompleted(conversation: Conversing<unknown>, called: readonl
     // These counts also have the calls of a replaced agent.
     if ((requiredCalls?.completed[tool] ?? 0) > 0) return true;
     if (listHandedTools(conversation).includes(tool)) return true;
-    if (tools.log.calls.some(({ name, outcome }) => name === tool && hasFailedWithEffect(outcome)))
-      return true;
+    const logged = tools.log.calls.filter(({ name, hasOnlyRead }) => name === tool && !hasOnlyRead);
+    if (logged.some(({ outcome }) => hasFailedWithEffect(outcome))) return true;
+    // The counts include the reads of a tool with an `effect` function.
+    const { decideCall, effect } = tools.findRights(tool);
+    if (decideCall && effect === 'write') return logged.some(({ outcome }) => countAs(outcome) === 'done');
     return calls.some(({ name, done }) => name === tool && done !== undefined);
   };
   return called.length > 0 && called.every(hasCompleted);

@@ -6,6 +6,7 @@
  *    answer, so no decision depends on which call ends first.
  * 3. A call that an earlier attempt has begun keeps its place.
  * 4. The step fails as soon as a `min` is out of reach, so that it has no further effects and asks no further questions.
+ * 5. If a function decides the `effect` of a tool's calls, only its writes count.
  */
 import { type CallTally, type RemainingCall, sumTallies } from '../../core/delegation/call-tally';
 import type { CallCount } from '../../core/delegation/work-report';
@@ -149,6 +150,8 @@ export class CallCounter {
   /** Notes the end of an admitted call. Sets {@link failure} if its `min` is now out of reach. */
   noteIncomplete(call: IncompleteCall): void {
     const { admitted, incomplete } = this.answer;
+    // A read by an `effect` function has taken no place.
+    if (call.requested ? !admitted.has(call.requested) : this.countAdmitted(call.name) === 0) return;
     incomplete.push(call);
     const { name, requested = {} } = call;
     // The first calls of an answer are the required ones. If one of those fails later, `finishAnswer` judges this one again.
@@ -244,7 +247,8 @@ export class CallCounter {
 }
 
 function openAnswer(names: readonly string[], begun: readonly RequestedCall[]): OpenAnswer {
-  const admitted = new Map(begun.map((requested) => [requested, requested.call.toolName]));
+  const counted = begun.filter((requested) => requested.begun?.decided?.effect !== 'read');
+  const admitted = new Map(counted.map((requested) => [requested, requested.call.toolName]));
   return { names, admitted, incomplete: [], reused: [] };
 }
 

@@ -163,7 +163,7 @@ class FinalCheck implements AgentPart {
       isCheckedWrite(this.rights.resolveTool(name)) &&
       !this.rights.resolveTool(name).isTolerated &&
       !haveCompleted(conversation, [name]) &&
-      !conversation.tools.log.calls.some((call) => call.name === name);
+      !conversation.tools.log.calls.some((call) => call.name === name && !call.hasOnlyRead);
     const excerpt = {
       input: '(only as text)',
       result: 'The model wrote the call as text, so it did not run',
