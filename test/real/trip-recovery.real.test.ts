@@ -1,9 +1,8 @@
-// A real model answers the recovery check. A script makes the agent's calls, so that each run asks the same questions.
+// A real model answers the recovery check and its controls. A script makes the agent's calls, so that each run asks the same questions.
 import { z } from 'zod';
 import { modelAgent } from '../../src';
 import { failureInfo } from '../../src/core/errors/failure-info';
 import { canonicalJson } from '../../src/core/values/json';
-import { isClearYes } from '../../src/models/rules/recovery-question';
 import { ScriptedModel, type ScriptedRequest, callAgent } from '../../src/testing';
 import { INSTALL_TIMEOUT } from '../support/stack/install';
 import { type LocalServer, startTripModel } from './local-servers';
@@ -17,6 +16,7 @@ const describeTrip = process.env['CADRE_TEST_TRIP'] === '1' ? describe : describ
 
 describeTrip('the recovery check on SmolLM2-1.7B-Instruct (--trip)', () => {
   const answers = new Map<Recovery, string>();
+  const outcomes = new Map<Recovery, string>();
   let server: LocalServer;
 
   async function askRealModel({ system, messages }: ScriptedRequest): Promise<string> {
@@ -47,6 +47,7 @@ describeTrip('the recovery check on SmolLM2-1.7B-Instruct (--trip)', () => {
           answers.set(recovery, answer);
           return answer;
         },
+        controls: askRealModel,
       },
     );
     const makeTool = (name: string) => ({
@@ -78,30 +79,36 @@ describeTrip('the recovery check on SmolLM2-1.7B-Instruct (--trip)', () => {
 
   afterAll(async () => {
     // Jest holds back standard error, and decorates `console.log`.
-    process.stdout.write(`\n${formatAnswers(answers)}\n`);
+    process.stdout.write(`\n${formatOutcomes(answers, outcomes)}\n`);
     await server?.stop();
   });
 
-  // The model's errors are a measurement, so they fail no test.
-  test.each(RECOVERIES)("the model's answer decides the task with $title", async (recovery) => {
+  // A question about recovered work, or its failure, is a measurement. Only a wrong completion fails a test.
+  test.each(RECOVERIES)('a task with $title completes only if its work is done', async (recovery) => {
     const outcome = await callAgent(makeAgent(recovery), recovery.request).then(
       () => 'completed',
       (error: unknown) => failureInfo(error).type,
     );
-    const answer = answers.get(recovery) ?? '';
-    expect(answer).not.toBe('');
-    expect(outcome).toBe(isClearYes(answer) ? 'completed' : 'WorkIncomplete');
+    outcomes.set(recovery, outcome);
+    expect(answers.get(recovery) ?? '').not.toBe('');
+    expect(['QuestionAsked', 'WorkIncomplete', ...(recovery.isRecovered ? ['completed'] : [])]).toContain(
+      outcome,
+    );
   });
 });
 
-function formatAnswers(answers: ReadonlyMap<Recovery, string>): string {
-  const countErrors = (isRecovered: boolean): string => {
-    const asked = [...answers].filter(([recovery]) => recovery.isRecovered === isRecovered);
-    return `${asked.filter(([, answer]) => isClearYes(answer) !== isRecovered).length} of ${asked.length}`;
+function formatOutcomes(
+  answers: ReadonlyMap<Recovery, string>,
+  outcomes: ReadonlyMap<Recovery, string>,
+): string {
+  const count = (isRecovered: boolean, outcome: string): string => {
+    const alike = [...outcomes].filter(([recovery]) => recovery.isRecovered === isRecovered);
+    return `${alike.filter(([, ended]) => ended === outcome).length} of ${alike.length}`;
   };
   return [
-    ...[...answers].map(([{ title }, answer]) => `${title}: ${JSON.stringify(answer)}`),
-    `Unfinished tasks that complete: ${countErrors(false)}`,
-    `Recovered tasks that fail: ${countErrors(true)}`,
+    ...[...outcomes].map(([one, outcome]) => `${one.title}: ${JSON.stringify(answers.get(one))}, ${outcome}`),
+    `Unfinished tasks that complete: ${count(false, 'completed')}`,
+    `Recovered tasks that fail: ${count(true, 'WorkIncomplete')}`,
+    `Recovered tasks that ask a person: ${count(true, 'QuestionAsked')}`,
   ].join('\n');
 }

@@ -10,6 +10,8 @@ export interface TripRun {
   readonly city: string;
   readonly bookings: readonly Booking[];
   readonly calls: readonly ModelCall[];
+  /** The questions that a person has got. */
+  readonly questions: readonly string[];
   /** Failure type of the task. Undefined if it has completed. */
   readonly failure: string | undefined;
   /** Failure types of its steps, including the bookers. Omits StepFailed, which only passes a failure on. */
@@ -19,9 +21,11 @@ export interface TripRun {
 
 export function judgeRun({
   bookings,
+  questions,
   failure,
   stepFailures,
-}: TripRun): 'whole trip' | 'nothing' | 'wrong' | 'inconclusive' {
+}: TripRun): 'whole trip' | 'asked' | 'nothing' | 'wrong' | 'inconclusive' {
+  if (questions.length > 0) return 'asked';
   const kept = bookings.filter(({ isUndone }) => !isUndone).map(({ what }) => what);
   if (failure === undefined) return kept.sort().join() === 'car,flight,hotel' ? 'whole trip' : 'wrong';
   if (kept.length > 0) return 'wrong';

@@ -1,4 +1,4 @@
-// The README's team books a whole trip or nothing with a real model. The proxy only records the calls.
+// The README's team books a whole trip with a real model, and asks no person. The proxy only records the calls.
 import { join } from 'node:path';
 import type { TaskHandle } from '../../src/assembly/task-handle';
 import { TaskFailedError } from '../../src/client/task/task-failed-error';
@@ -33,6 +33,7 @@ describeTrip("the README's team on SmolLM2-1.7B-Instruct (--trip)", () => {
     const client = await cli.client('travel');
     const began = performance.now();
     const task = await client.start('trip', { city });
+    const questions = await refuseQuestions(task as TaskHandle);
     const error = await task.result().then(
       () => undefined,
       (thrown: unknown) => (thrown instanceof TaskFailedError ? thrown : Promise.reject(thrown)),
@@ -44,6 +45,7 @@ describeTrip("the README's team on SmolLM2-1.7B-Instruct (--trip)", () => {
       city,
       bookings: [...service.bookings.values()],
       calls: [...proxy.calls],
+      questions,
       failure: error?.type,
       stepFailures: failed.map(({ failure }) => failure.type).filter((type) => type !== 'StepFailed'),
       seconds,
@@ -74,12 +76,23 @@ describeTrip("the README's team on SmolLM2-1.7B-Instruct (--trip)", () => {
     await server?.stop();
   });
 
-  test.each(CITIES)('a trip to %s completes with three bookings, or fails with none', async (city) => {
+  test.each(CITIES)('a trip to %s completes with three bookings, and without a question', async (city) => {
     const run = await runTrip(city);
     runs.push(run);
-    expect(judgeRun(run)).toMatch(/^(whole trip|nothing)$/);
+    expect([judgeRun(run), run.questions]).toEqual(['whole trip', []]);
   });
 });
+
+/** Answers `undo` to the final check and `no` to an approval, so that the task ends. Returns the questions. */
+async function refuseQuestions(task: TaskHandle): Promise<string[]> {
+  const questions: string[] = [];
+  for await (const event of task.events({ follow: true })) {
+    if (event.type !== 'questionAsked') continue;
+    questions.push(event.question);
+    await task.answer(event.step, event.options?.includes('undo') ? 'undo' : 'no', { hash: event.hash });
+  }
+  return questions;
+}
 
 /** Writes to standard output, because Jest holds back standard error and decorates `console.log`. */
 function print(text: string): void {
