@@ -6,7 +6,6 @@ import { oneLine } from '../../core/text/one-line';
 import { assertNever } from '../../core/values/json';
 import type { CallExcerpt } from '../../storage/transcript/ended-call';
 import { withoutMarks } from '../../util/untrusted';
-import { hashInput } from '../gate/writes';
 import type { InvalidCall } from '../loop/agent-part';
 import type { LatestCall } from '../loop/call-log';
 import { type CallRights, UNKNOWN_RIGHTS, isCheckedWrite } from '../tools/call-rights';
@@ -34,31 +33,33 @@ export function markOpenWrites(tools: ToolRun, facts: MarkingFacts): void {
   const needsExcerpts = followsOpenWrite || earlier.length > 0;
   const mayCorrect = (name: string): boolean =>
     followsOpenWrite || earlier.some((call) => call.name === name && call.outcome.kind === 'invalid');
+  // Some servers give several calls one id, so these are matched by their order.
+  const invalidCalls = Map.groupBy(facts.invalid, ({ toolName }) => toolName);
   for (const latest of log.latest) {
     const { call, toolName, isOfProvider } = latest;
     const { name, outcome, hasRun } = call;
+    const invalid = outcome.kind === 'invalid' ? invalidCalls.get(toolName)?.shift() : undefined;
     // The program has left this tool out of `activeTools`, which is a refusal like that of a `max`.
     if (name === undefined && declared.has(toolName) && !hasRun) continue;
     const isUndeclared = name === undefined && !declared.has(toolName);
     const rights = isUndeclared ? describeUndeclared(declared) : latest.rights;
     const isWrite = isCheckedWrite(rights);
     // The agent's own workspace and memory show nothing about the outside world.
-    const isOwn = tools.isDroppedWithAgent(toolName);
-    const isRead = rights.writes === 'nothing' && !isOwn && !facts.isHandoff(toolName);
+    const isRead =
+      rights.writes === 'nothing' && !tools.isDroppedWithAgent(toolName) && !facts.isHandoff(toolName);
     const isTolerated = isOfProvider || rights.isTolerated;
     if (isWrite && !isTolerated && leavesWorkOpen(outcome, isTaskFull))
-      log.amend(call, { isOpen: true, excerpt: describeOpenWrite(latest, facts.invalid) });
+      log.amend(call, { isOpen: true, excerpt: describeOpenWrite(latest, invalid) });
     else if ((isWrite || isRead) && needsExcerpts && countAs(outcome) === 'done' && !isRepeat(outcome))
       log.amend(call, { excerpt: describeLaterCall(latest, isRead, mayCorrect(toolName)) });
   }
 }
 
-function describeOpenWrite(latest: LatestCall, invalid: readonly InvalidCall[]): CallExcerpt {
-  const { call, toolName } = latest;
+function describeOpenWrite(latest: LatestCall, invalid: InvalidCall | undefined): CallExcerpt {
   const excerpt = { ...makeExcerpt(latest), version: 2 } as const;
-  if (call.outcome.kind !== 'invalid' || call.name === undefined) return excerpt;
-  const found = invalid.find((one) => one.toolName === toolName && hashInput(one.input) === call.input);
-  return { ...excerpt, fields: hashValidFields(latest.input, found?.error) };
+  // The AI SDK hides an invalid call that has the id of a valid one. No valid field of it is known then.
+  if (invalid === undefined || latest.call.name === undefined) return excerpt;
+  return { ...excerpt, fields: hashValidFields(invalid.input, invalid.error) };
 }
 
 function describeLaterCall(latest: LatestCall, isRead: boolean, mayCorrect: boolean): CallExcerpt {

@@ -38,8 +38,11 @@ export function findOpenWrites(
   const candidates = calls.filter(({ isOpen }) => isOpen);
   const done = calls.filter(({ outcome, isOpen }) => hasWorked(outcome) && !isOpen);
   const positions = new Map(calls.map((call, position) => [call, position]));
+  // An invalid input can never complete. Its hash may be that of another call with the same id.
   const repeats: Match = (write, later) =>
-    isEqual(write, later) && (positions.get(later) ?? 0) > (positions.get(write) ?? 0);
+    write.outcome.kind !== 'invalid' &&
+    isEqual(write, later) &&
+    (positions.get(later) ?? 0) > (positions.get(write) ?? 0);
   const corrects: Match = (write, later) => isCorrection(write, later, calls);
   const isNeedless = ({ name, outcome }: EndedCall): boolean =>
     name !== undefined && !isUnanswered(outcome) && hasCompletedMax(name);

@@ -4,15 +4,16 @@ import type { LanguageModelV3Content } from '@ai-sdk/provider';
 import { MockLanguageModelV3 } from 'ai/test';
 import { defineTeam } from '../../../src/activities/team/define-team';
 import type { ToolContext } from '../../../src/models/tools/tool-types';
+import { RECOVERY_CONTROLS } from '../../../src/models/rules/recovery-controls';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { type Move, begun, makeAgent, makeTask, tools, useMoves } from '../rules/travel';
 
 const model = useMoves();
 let answers: LanguageModelV3Content[][] = [];
-/** Never says yes to a recovery check. Unlike a scripted model, it accepts a conversation with equal ids. */
+/** Never says yes to a recovery check, and passes its controls. Unlike a scripted model, it accepts a conversation with equal ids. */
 const lenient = new MockLanguageModelV3({
-  doGenerate: async () => ({
-    content: answers.shift() ?? [{ type: 'text', text: 'Done.' }],
+  doGenerate: async ({ prompt }) => ({
+    content: answers.shift() ?? [{ type: 'text', text: isRecoveredControl(prompt) ? 'yes' : 'Done.' }],
     finishReason: { unified: 'stop', raw: 'stop' },
     usage: {
       inputTokens: { total: 1, noCache: 1, cacheRead: 0, cacheWrite: 0 },
@@ -41,6 +42,11 @@ beforeAll(async () => {
   cadre = await startServerCadre(team.agents, { tasks: team.tasks });
 });
 afterAll(() => cadre.close());
+
+function isRecoveredControl(prompt: unknown): boolean {
+  const sent = JSON.stringify(prompt);
+  return RECOVERY_CONTROLS.some((one) => one.isRecovered && sent.includes(JSON.stringify(one.prompt)));
+}
 
 /** Refuses each question. `said`: a message that a person sends at the first one. */
 async function play(moves: Record<string, Move[]>, said?: string) {

@@ -104,7 +104,19 @@ test.each([
   }
 });
 
-test('the question names the open calls, and nothing is undone meanwhile', async () => {
+test('the question shows the open calls, the later calls and the answer', async () => {
+  await start(['book:full', 'browse:a']);
+  const { compensate: _compensate, ...book } = tools.book;
+  const agent = modelAgent({ ...settings, name: 'lead', tools: { ...tools, book } });
+  const error = await callAgent(agent, 'Book a room').catch((thrown: unknown) => thrown);
+  const shown = JSON.stringify((error as { details: unknown }).details).replaceAll('\\', '');
+  expect(shown).toContain('"open":[{"tool":"book","input":"{"item":"full"}","result":"Sold out"}]');
+  expect(shown).toContain(
+    '"later":[{"tool":"browse","input":"{"item":"a"}","result":"Booked"}],"answer":"Done."',
+  );
+});
+
+test('nothing is undone while the question is open', async () => {
   await start(RECOVERED, { controls: yes });
   const error = await runTask(undefined).catch((thrown: unknown) => thrown);
   expect(String(error)).toContain('Is the work of lead complete? Calls of book did not complete.');

@@ -143,7 +143,7 @@ describe.each(Object.entries(PATHS))('with %s', (_path, makeAgent) => {
 
 test.each<Row>([
   ['an equal write runs once', { effect, trusted: true }, 'put get put get', 'put get get'],
-  ['a failed write is unfinished work', { effect, trusted: true }, 'put! get', 'put! get WorkIncomplete'],
+  ['a failed write is unfinished work', { effect, trusted: true }, 'get put!', 'get put! WorkIncomplete'],
   ['a failed write stops later writes of its answer', { effect }, 'put!+drop+get', 'put! get WorkIncomplete'],
   ['a failed read stops no write of its answer', { effect }, 'get!+put', 'get! put'],
   [
