@@ -132,8 +132,8 @@ const MONEY = [
   {
     title: 'final check: a failed write fails the step',
     file: 'src/models/rules/mark-open-writes.ts',
-    text: 'if (!isTolerated && leavesWorkOpen(',
-    replacement: 'if (isTolerated && leavesWorkOpen(',
+    text: '!isTolerated && leavesWorkOpen(',
+    replacement: 'isTolerated && leavesWorkOpen(',
     test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
   },
   {
@@ -146,7 +146,7 @@ const MONEY = [
   {
     title: 'final check: a cut-off after a write fails the step',
     file: 'src/models/rules/final-check.ts',
-    text: 'return hasWritten ? cutOff : undefined;',
+    text: 'return hasWritten && !this.hasCompletedAllWrites(conversation) ? cutOff : undefined;',
     replacement: 'return undefined;',
     test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
   },
@@ -2147,8 +2147,8 @@ const EFFECTS = [
   },
   {
     title: 'a second try in another turn repeats no effect of `once` unasked',
-    file: 'src/features/thread/worker/replaced-writes.ts',
-    text: " || (recorded.kind === 'failed' && recorded.hasUsedOnce)",
+    file: 'src/models/gate/inherited-writes.ts',
+    text: ' && !recorded.hasUsedOnce',
     replacement: '',
     test: {
       file: 'test/models/gate/writes.system.test.ts',
@@ -2455,8 +2455,8 @@ const EFFECTS = [
   {
     title: 'race: a call that has won a race is not undone',
     file: 'src/activities/run/bursts.ts',
-    text: 'this.decided.has(one) && !this.winners.has(one)',
-    replacement: 'this.decided.has(one)',
+    text: 'this.decided.has(promise) && !this.winners.has(promise)',
+    replacement: 'this.decided.has(promise)',
     test: {
       file: 'test/testing/stopped-calls.test.ts',
       title: 'stays if it %s',

@@ -34,7 +34,10 @@ const OUTCOMES: Record<Refusal['reason'], CallOutcome> = {
 
 /** Throws the failure of the step if an earlier call has put a `min` out of reach. */
 export function passGate(tools: ToolRun, { requested, reusedKey, ...call }: GatedCall): Verdict {
-  const { counter } = tools;
+  // The option `calls` counts only the writes of a tool with an `effect` function.
+  const isDecidedRead =
+    call.kind === 'tool' && call.rights.effect === 'read' && tools.findRights(call.name).effect === 'write';
+  const counter = isDecidedRead && call.rights.decideCall ? undefined : tools.counter;
   const isHandoff = call.kind === 'handoff';
   if (!isHandoff) tools.throwIfOutOfReach();
   const verdict = decideCall({

@@ -4,6 +4,7 @@ import { countAs } from '../../core/delegation/call-outcome';
 import { type CallCount, addCounts } from '../../core/delegation/work-report';
 import type { WithParts } from './part-list';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import type { InvalidCall } from './agent-part';
 import type { JudgedResult } from './call-log';
 
 /** An MCP server chooses the names of its tools. A name with other characters could imitate a part of the report. */
@@ -14,6 +15,7 @@ export function countCalls(
   conversation: WithParts<unknown>,
   messages: readonly ModelMessage[],
   declared: readonly string[],
+  invalid: readonly InvalidCall[],
 ): JudgedResult[] {
   const { tools, parts } = conversation;
   const { state } = conversation.transcript;
@@ -22,13 +24,25 @@ export function countCalls(
     const isNamed = declared.includes(toolName) && PLAIN_NAME.test(toolName);
     return { result, name: isNamed ? toolName : undefined, ...tools.log.judge(result, all.slice(index + 1)) };
   });
-  const counts = results.map(
-    ({ name, ending }): CallCount => ({ ...omitUndefined({ name }), [countAs(ending.outcome)]: 1 }),
-  );
-  tools.log.add(messages, results);
-  parts.afterTools(conversation, counts);
+  const counts = results.map(toCount);
+  // Such a read must not meet the `min` of its tool's writes.
+  const ofParts = results.map((one) => (one.started?.rights?.decided?.effect === 'read' ? {} : toCount(one)));
+  tools.log.add(messages, parts.needsReads(conversation) ? results.map(keepCompletedRead) : results);
+  parts.afterTools(conversation, ofParts, invalid);
   if (counts.length > 0) state.calls = addCounts(state.calls ?? [], counts);
   return results;
+}
+
+function toCount({ name, ending }: JudgedResult): CallCount {
+  return { ...omitUndefined({ name }), [countAs(ending.outcome)]: 1 };
+}
+
+/** Makes the log keep a completed read, which it otherwise drops. */
+function keepCompletedRead(judged: JudgedResult): JudgedResult {
+  const { started, ending } = judged;
+  if (started?.rights?.isLogged !== false || ending.outcome.kind !== 'completed') return judged;
+  const rights = { ...started.rights, isLogged: true };
+  return { ...judged, started: { ...started, rights }, ending: { ...ending, hasOnlyRead: true } };
 }
 
 function listResults({ content }: ModelMessage): ToolResultPart[] {
