@@ -115,7 +115,8 @@ async function createModel(home: string, modelfile: string, args: readonly strin
   const program = await installProgram('ollama', 'ollama');
   const env = { HOME: home, OLLAMA_HOST: new URL(url).host };
   try {
-    await run(program, ['create', ...args], { cwd: home, env });
+    // Ollama draws its progress all the time, so a slow machine would exceed the default limit of the output.
+    await run(program, ['create', ...args], { cwd: home, env, maxBuffer: Number.POSITIVE_INFINITY });
   } finally {
     await stop();
   }
