@@ -657,7 +657,7 @@ describe('the cassette file', () => {
     await expect(Cassette.open(path)).rejects.toThrow('Record it with CADRE_CASSETTES=record');
     folder.write('cassettes/clerk.json', '{"cassette":1,"exchanges":[{"request":{}}]}');
     await expect(Cassette.open(path)).rejects.toThrow('clerk.json is not a cassette');
-    folder.write('cassettes/clerk.json', '{"cassette":3,"exchanges":[]}');
+    folder.write('cassettes/clerk.json', '{"cassette":4,"exchanges":[]}');
     await expect(Cassette.open(path)).rejects.toThrow('clerk.json is not a cassette');
   });
 
