@@ -1,5 +1,6 @@
 /** The worker of the random teams. The agents get their scripts from the world, and report to it what they are given. */
 import { subscribe } from 'node:diagnostics_channel';
+import { asyncLocalStorage } from '@temporalio/activity';
 import {
   type AgentContext,
   type Board,
@@ -20,6 +21,7 @@ import {
   type Entry,
   type Given,
   type Report,
+  TASK_HEADER,
   WORKER_HEADER,
   type WriteReply,
   formatReceipt,
@@ -40,6 +42,8 @@ const IGNORES_KEYS = process.env['WORLD_IGNORES_KEYS'] === '1';
 subscribe('undici:request:create', (message) => {
   const { request } = message as { request: { addHeader(name: string, value: string): void } };
   request.addHeader(WORKER_HEADER, `${process.pid}`);
+  const workflow = asyncLocalStorage.getStore()?.info.workflowExecution?.workflowId ?? '';
+  request.addHeader(TASK_HEADER, encodeURIComponent(workflow));
 });
 
 const agents = new Map<string, AnyAgent>();

@@ -64,19 +64,34 @@ function hasParallelTwin({ actor, turn, move }: AskedCall): boolean {
 }
 
 export function checkEarlyAnswers({ ledger }: Outcome): string[] {
-  return listRuled(ledger).flatMap(({ receipt, turns, script }) =>
-    turns.flatMap((turn, index) => {
+  return listRuled(ledger).flatMap((actor) => {
+    const { receipt, turns, script } = actor;
+    const exempt = listOpenWorkReturns(ledger, actor);
+    return turns.flatMap((turn, index) => {
       const next = turns[index + 1];
-      if (!turn.isAnswer || next === undefined) return [];
+      if (!turn.isAnswer || next === undefined || exempt.includes(index + 1)) return [];
       const start = `The answer ${index + 1} of ${receipt} went back`;
       if (turn.isComplete) return `${start} although the work was complete`;
-      const inARow = index - turns.slice(0, index).findLastIndex(({ isAnswer }) => !isAnswer);
+      const first = turns.slice(0, index).findLastIndex(({ isAnswer }) => !isAnswer) + 1;
+      const inARow = index - first + 1 - exempt.filter((one) => one > first && one <= index).length;
       if (inARow > RETURNS_MAXIMUM) return `${start} after ${inARow - 1} others`;
       // The last call has no tools. Neither has the last repair of a silence.
       if (index + 2 >= MAX_STEPS || (script.ending === 'silent' && next.moves.length === 0)) return [];
       return next.hasTools && next.isSentBack ? [] : `${start} without the tools or the reason`;
-    }),
-  );
+    });
+  });
+}
+
+/** Returns the numbers of the answers that may go back although they are not early: one for skipped calls, and the person's. */
+function listOpenWorkReturns(ledger: Ledger, actor: Played): number[] {
+  const continued = ledger.doubts.filter((doubt) => doubt.actor === actor && doubt.answer === 'continue');
+  const hasSkipped = listHandoffChain(actor).some(({ receipt }) => ledger.listGiven(receipt).some(isSkipped));
+  const turn = actor.turns.findIndex(({ isAnswer, isComplete }) => isAnswer && isComplete !== false) + 1;
+  return [...continued.map((doubt) => doubt.turn), ...(hasSkipped ? [turn] : [])];
+}
+
+function isSkipped({ text = '' }: Given): boolean {
+  return text.includes('before it did not complete');
 }
 
 function hasHandedOff(ledger: Ledger, actor: Played): boolean {

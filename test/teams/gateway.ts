@@ -1,10 +1,11 @@
 /** The HTTP server through which the workers reach the worlds. It also relays their model calls, to see who sends them. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { findControl } from '../../src/models/rules/recovery-controls';
 import { addressOf, listen } from '../../src/testing/loopback';
 import { ScriptedModel, type ScriptedRequest } from '../../src/testing/scripted-model';
 import type { BoardReport } from './board-log';
-import { type Actor, type Entry, type Report, WORKER_HEADER } from './ledger';
+import { type Actor, type Entry, type Report, TASK_HEADER, WORKER_HEADER } from './ledger';
 import type { World } from './world';
 
 export interface Gateway {
@@ -20,9 +21,9 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
   const model = await ScriptedModel.start(
     (request) => {
       const actor = JSON.parse(request.system.split('\n')[0] ?? '') as Actor;
-      return findWorld(actor.task).answerModel(actor, request, Number(request.body['user']));
+      return findWorld(actor.task).answerModel(actor, request, readSender(request).worker);
     },
-    { recovery: judgeRecovery },
+    { recovery: judgeRecovery, controls: answerControl },
   );
 
   function judgeRecovery({ messages }: ScriptedRequest): string {
@@ -31,6 +32,11 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
     const ids = [...failed.matchAll(/^- [\w ]+ \{"id":"([^"]+)"/gm)].map(([, id = '']) => id);
     if (ids.length === 0) throw new Error(`Expected failed calls in the recovery check, got ${failed}`);
     return findWorld(actor.task).judgeRecovery(actor, ids);
+  }
+
+  function answerControl(request: ScriptedRequest): string {
+    const isRecovered = findControl(request.messages[0]?.text ?? '')?.isRecovered === true;
+    return findWorld(readSender(request).task).answerControl(isRecovered);
   }
 
   async function serve(task: string, report: Report | BoardReport | Entry, worker: number): Promise<unknown> {
@@ -49,7 +55,7 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
       const task = decodeURIComponent(url.slice('/tasks/'.length));
       return response.end(JSON.stringify(await serve(task, sent as Report | BoardReport | Entry, worker)));
     }
-    const body = JSON.stringify({ ...(sent as object), user: `${worker}` });
+    const body = JSON.stringify({ ...(sent as object), user: `${worker} ${String(headers[TASK_HEADER])}` });
     const reply = await fetch(new URL(url, model.url), { method, body });
     const text = await reply.text();
     return response
@@ -73,4 +79,10 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
       await model.close();
     },
   };
+}
+
+/** The relay puts the sender of a model call into its field `user`. */
+function readSender({ body }: ScriptedRequest): { readonly worker: number; readonly task: string } {
+  const [worker, task = ''] = String(body['user']).split(' ');
+  return { worker: Number(worker), task: decodeURIComponent(task) };
 }

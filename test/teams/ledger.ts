@@ -149,6 +149,15 @@ export interface Answer {
   readonly call: AskedCall | undefined;
 }
 
+/** A question `unfinished-work`, and the person's answer. */
+export interface Doubt {
+  readonly actor: Played;
+  /** The number of the model's answer. */
+  readonly turn: number;
+  readonly text: string;
+  readonly answer: 'keep' | 'continue' | 'undo';
+}
+
 export interface AskedCall {
   readonly actor: Played;
   readonly move: Move;
@@ -179,6 +188,9 @@ export const BOARD_PREFIX = 'board';
 /** The header in which a worker sends the id of its process. */
 export const WORKER_HEADER = 'x-worker';
 
+/** The header with the id of the workflow for which a request is made. The prompt of a control names no task. */
+export const TASK_HEADER = 'x-task';
+
 export class Ledger {
   readonly actors = new Map<string, Played>();
   /** All requests, also those whose key the service already knew. */
@@ -195,6 +207,7 @@ export class Ledger {
   readonly board = new BoardLog();
   readonly prompts: Prompt[] = [];
   readonly answers: Answer[] = [];
+  readonly doubts: Doubt[] = [];
   /** The steps that have waited for an operator. No script leads to that. */
   readonly parked: Pick<Answer, 'step' | 'text'>[] = [];
   /** True if the person has accepted a reworded call. */
@@ -202,6 +215,8 @@ export class Ledger {
   readonly modelCalls: Actor[] = [];
   /** The answers to Cadre's question whether other work has replaced the failed calls. */
   readonly recoveryChecks: ('yes' | 'no')[] = [];
+  /** The model calls that test the verdict of a recovery check. */
+  controls = 0;
   /** The model calls that got an error, which is free. */
   modelErrors = 0;
   /** Failures of the person and of the world. */

@@ -51,7 +51,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'bookings remain exactly for the work on which a completed task relies': checkBookings,
   'after a completed task, the world is as if the discarded bookings had never been made': checkCustomers,
   'only a crash or a scripted error repeats a model call, a write or an undo': checkRepeats,
-  'a person is asked only for an approval, by a replacement, about a repeat, or after a failed undo':
+  'a person is asked only for an approval, by a replacement, about a repeat, or after a lost reply or a failed undo':
     checkQuestions,
   'no agent runs without the approval that its caller needs for it': checkApprovals,
   'a delegate remembers its completed calls, and no undone booking of a failed one': checkMemory,
@@ -279,7 +279,8 @@ function checkRegister({ ledger, failure, saved }: Outcome): string[] {
 }
 
 function checkBudget({ team: { budget = Infinity }, ledger }: Outcome): string[] {
-  const answered = ledger.modelCalls.length + ledger.recoveryChecks.length - ledger.modelErrors;
+  const { modelCalls, recoveryChecks, controls, modelErrors } = ledger;
+  const answered = modelCalls.length + recoveryChecks.length + controls - modelErrors;
   return answered > budget && !ledger.hasCrashed
     ? [`${answered} model calls exceed the budget of ${budget}`]
     : [];

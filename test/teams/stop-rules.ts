@@ -1,10 +1,10 @@
 /** The rules that a planned stop must not break. They also hold without a stop. `rules.ts` lists them. */
 import { findMember } from './cast';
-import type { AskedCall } from './ledger';
-import { type Outcome, listHandoffChain } from './outcome';
+import type { AskedCall, Ledger, Played } from './ledger';
+import { type Outcome, listHandoffChain, listSubtree } from './outcome';
 import type { Move } from './team';
 import type { TimedRequest } from './traffic';
-import { listTried } from './wrongs';
+import { isModel, listTried } from './wrongs';
 
 export function checkRepeats({ ledger, requests }: Outcome): string[] {
   if (ledger.hasCrashed) return [];
@@ -27,9 +27,19 @@ export function checkQuestions({ ledger }: Outcome): string[] {
   );
   const unexpected = ledger.answers.filter(
     ({ step, call }) =>
-      !askers.some((asker) => `${step}.`.startsWith(`${asker.step}.`)) && !(call && isRepeated(call)),
+      !askers.some((asker) => `${step}.`.startsWith(`${asker.step}.`)) &&
+      !(call && (isRepeated(call) || hasLostReply(ledger, call.actor))),
   );
-  return [...ledger.parked, ...unexpected].map(({ step, text }) => `${step} asked: ${text}`);
+  const needless = ledger.doubts
+    .filter(({ actor }) => !hasLostReply(ledger, actor))
+    .map(({ actor, text }) => ({ step: actor.step, text }));
+  return [...ledger.parked, ...unexpected, ...needless].map(({ step, text }) => `${step} asked: ${text}`);
+}
+
+/** Returns true if a write in or below the actor's conversation got no answer. Code in an outage throws status 503. */
+function hasLostReply(ledger: Ledger, actor: Played): boolean {
+  const [first = actor] = listHandoffChain(actor);
+  return listSubtree(ledger, first).some((one) => !isModel(one) && one.script.ending === 'outage');
 }
 
 function isRepeated({ actor, move }: AskedCall): boolean {

@@ -2,11 +2,12 @@
  * The oracle: a completed task has done its work, once and in order. `wrongs.ts` finds missing and doubled work. It is
  * excused only if one of these has decided on it:
  *
- * - The program, with `onFailure: 'return'` or `remembers`.
+ * - The program, with `onFailure: 'return'`, `remembers`, or a `max` that other calls have completed.
  * - A person, who has refused the call or has approved its repeat.
  * - A model, which has never made the call.
  */
 import { findMember } from './cast';
+import { listCounts } from './counts';
 import type { Answer, Ledger, Played } from './ledger';
 import { listDisorders } from './order';
 import { type Outcome, findRelied, listHandoffChain, listPath, listSubtree, listWrites } from './outcome';
@@ -42,6 +43,9 @@ function isExcused(ledger: Ledger, { kind, actor, move }: Wrong): boolean {
   if (kind === 'doubled') return isRepeatWanted(ledger, actor, move);
   return (
     isTolerated(actor, move) ||
+    listCounts(ledger, actor).some(
+      ({ name, max, done }) => name === nameCallee(move) && done.atMost >= max,
+    ) ||
     listPath(actor).some(({ parent, call }) => parent && isMadeUpFor(ledger, parent, call)) ||
     isRefused(ledger, actor, move) ||
     isOmitted(ledger, actor, move)
@@ -98,6 +102,7 @@ export function checkFaultless({ team, failure, ledger }: Outcome): string[] {
   return [
     ...[failure, ...ledger.listGiven('run').map((given) => given.failure)].flatMap((one) => one ?? []),
     ...ledger.answers.filter((one) => !isApproval(one)).map(({ step, text }) => `${step} asked: ${text}`),
+    ...ledger.doubts.map(({ actor, text }) => `${actor.step} asked: ${text}`),
     ...ledger.recoveryChecks.map(() => 'A model got a recovery check'),
   ];
 }

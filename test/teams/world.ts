@@ -15,6 +15,7 @@ import { isComplete, listCounts } from './counts';
 import {
   type Actor,
   type AskedCall,
+  type Doubt,
   type Given,
   Ledger,
   type Played,
@@ -35,7 +36,7 @@ import {
   nameCallee,
 } from './team';
 import { type Request, Traffic } from './traffic';
-import { isGoalReached } from './wrongs';
+import { isGoalReached, listWrongs } from './wrongs';
 
 /** Time in ms in which a call that does not wait for a failed undo would overtake it. */
 const RETRY_DELAY = 1000;
@@ -96,6 +97,12 @@ export class World {
     const verdict = failed.every((id) => isGoalReached(ledger, actor, id)) ? 'yes' : 'no';
     ledger.recoveryChecks.push(verdict);
     return verdict;
+  }
+
+  /** `isRecovered`: the right answer. */
+  answerControl(isRecovered: boolean): 'yes' | 'no' {
+    this.ledger.controls += 1;
+    return isRecovered ? 'yes' : 'no';
   }
 
   /** Records the result of a completed task or turn. */
@@ -318,6 +325,19 @@ export class World {
     await this.client.task(task).resolve(step, 'retry').catch(ignoreWithdrawn);
   }
 
+  /** The person looks at the world, and keeps only work that is complete. With an odd seed, the model gets one more try. */
+  private judgeWork(step: string, text: string, options: readonly string[]): Doubt['answer'] {
+    const { ledger } = this;
+    const actor = [...ledger.actors.values()].findLast((one) => one.step === step) as Played;
+    const isDone = listWrongs(ledger, actor.receipt).every(({ kind }) => kind !== 'missing');
+    const isFirst = !ledger.doubts.some((doubt) => doubt.actor === actor);
+    const continues = isFirst && this.team.seed % 2 === 1 && options.includes('continue');
+    const otherwise = continues ? 'continue' : 'undo';
+    const answer = isDone ? 'keep' : otherwise;
+    ledger.doubts.push({ actor, turn: actor.turns.length, text, answer });
+    return answer;
+  }
+
   /** The answer depends only on the seed and the question, so that a smaller team gets the same one. */
   private async answerPerson({ task, step, question, idempotencyKey }: QuestionEvent): Promise<void> {
     if (this.questions.has(idempotencyKey)) return;
@@ -337,6 +357,11 @@ export class World {
     // The function `race` relies on each contestant that has finished.
     if (step === 'race-losers')
       return this.client.task(task).answer(step, 'keep', { hash }).catch(ignoreWithdrawn);
+    if (options.includes('keep'))
+      return this.client
+        .task(task)
+        .answer(step, this.judgeWork(step, text, options), { hash })
+        .catch(ignoreWithdrawn);
     const { input = about } = (about ?? {}) as { input?: unknown };
     const draw = Buffer.from(digest(`${this.team.seed} ${JSON.stringify(input ?? text)}`, 8)).reduce(
       (a, b) => a + b,
