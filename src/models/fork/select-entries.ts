@@ -5,7 +5,7 @@
  * 1. It ends at the first answer with work that the fork lacks: a step that runs again, a call behind
  *    `ContinuedAgent.until`, or a failed write whose tool never completed later.
  * 2. It has at most one answer after the last completed call, because a fix may have repaired the calls that failed.
- * 3. Of the last answer, it has only the completed calls. The others run again.
+ * 3. It has only the completed calls of the last answer. The others run again.
  */
 import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { RecordedOutcome } from '../../core/delegation/classify-call';
