@@ -194,12 +194,49 @@ const MONEY = [
   {
     title: 'final check: an unanswered write goes to a person',
     file: 'src/models/rules/judge-work.ts',
-    text: 'open.some(({ outcome }) => isUnanswered(outcome))',
+    text: 'outcomes.some(isUnanswered)',
     replacement: 'false',
     test: {
       file: 'test/models/rules/doubtful-work.test.ts',
       title: 'ends the attempt with $ending after a $status',
     },
+  },
+  {
+    title: 'final check: a doubt comes before the failure of `calls` or `check`',
+    file: 'src/models/conversation.ts',
+    text: 'return fails ? parts.beforeFailure(',
+    replacement: 'return false ? parts.beforeFailure(',
+    test: {
+      file: 'test/models/rules/doubt-before-failure.test.ts',
+      title: '%s waits for a person, who can keep the work',
+    },
+  },
+  {
+    title: 'final check: the doubt of a delegate reaches its caller',
+    file: 'src/models/rules/judge-work.ts',
+    text: '&& one.hasDoubt',
+    replacement: '&& false',
+    test: {
+      file: 'test/models/rules/doubt-before-failure.test.ts',
+      title: '%s waits for a person, who can keep the work',
+    },
+  },
+  {
+    title: 'a no to the repeat of a required write undoes nothing',
+    file: 'src/models/rules/call-counter.ts',
+    text: ' || this.mayHaveHappened(name)',
+    replacement: ' || false',
+    test: {
+      file: 'test/models/rules/doubt-before-failure.test.ts',
+      title: 'a no to the repeat of a required write does not undo the task',
+    },
+  },
+  {
+    title: 'a replacement knows the unanswered writes of its step',
+    file: 'src/models/gate/open-history.ts',
+    text: 'readReplacedDoubts(context, tools.attempt)',
+    replacement: 'readReplacedDoubts(context, {})',
+    test: { file: 'test/models/rules/doubt-before-failure.test.ts', title: "a replacement's other write %s" },
   },
   {
     title: 'final check: a cut-off needs the `max` of every write',

@@ -16,6 +16,8 @@ export type CallOutcome =
       readonly effect: LeftEffect;
       /** Present if that work includes an unanswered write. */
       readonly hasUnanswered?: true;
+      /** Present if the records do not decide whether that work is complete after all. */
+      readonly hasDoubt?: true;
     }
   | ({
       readonly kind: 'failed';

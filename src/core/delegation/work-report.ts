@@ -30,6 +30,8 @@ export interface WorkReport {
   readonly uncertain?: true;
   /** @internal Present with `unfinished` if a write has got no answer, and still holds up others. */
   readonly unanswered?: true;
+  /** @internal Present with `unfinished` if the records do not decide whether the work is complete. */
+  readonly inDoubt?: true;
   /** In the order of their first calls. */
   readonly calls: readonly CallCount[];
   /** Present if an earlier release began the conversation. The counts lack its calls. */

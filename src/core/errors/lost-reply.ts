@@ -5,8 +5,18 @@
 import { isRecord, valueAt } from '../values/json';
 
 const CAUSES_MAXIMUM = 8;
-/** `TimedOut` is the failure of a step. A `ConnectTimeoutError` comes before the request is sent. */
-const NAMES = /^(?:\w*(?<!Connect)Timeout(?:Error|Exception)|\w*AbortError|SocketError|TimedOut)$/;
+/** A `ConnectTimeoutError` comes before the request is sent. */
+const TIMEOUT_OR_ABORT = /^\w*(?:(?<!Connect)Timeout(?:Error|Exception)|AbortError)$/;
+const NAMES: readonly unknown[] = [
+  'MongoNetworkError',
+  'SocketClosedUnexpectedlyError',
+  'SocketError',
+  'StripeAPIError',
+  // `response.json()` throws this for a gateway's error page.
+  'SyntaxError',
+  // The failure of a step.
+  'TimedOut',
+];
 const CODES: readonly unknown[] = [
   'ABORT_ERR',
   'ECONNABORTED',
@@ -20,8 +30,22 @@ const CODES: readonly unknown[] = [
   'UND_ERR_ABORTED',
   'UND_ERR_BODY_TIMEOUT',
   'UND_ERR_HEADERS_TIMEOUT',
+  'UND_ERR_RES_CONTENT_LENGTH_MISMATCH',
   'UND_ERR_SOCKET',
+  // axios
+  'ERR_BAD_RESPONSE',
+  'ERR_NETWORK',
+  // PostgreSQL's server
+  '08006',
+  '08007',
+  '40003',
+  '57P01',
+  // postgres.js, Prisma and mysql2
+  'CONNECTION_CLOSED',
+  'P1017',
+  'PROTOCOL_CONNECTION_LOST',
 ];
+const GRPC_DEADLINE_EXCEEDED = 4;
 /** The places at which HTTP clients keep the status of a response. */
 const STATUS_PATHS = [
   ['status'],
@@ -39,7 +63,8 @@ export function isLostReply(error: unknown, causes = CAUSES_MAXIMUM): boolean {
     const { name, type, code, cause, detail, errors } = error;
     // Some libraries give all their errors the name `Error`.
     const names = [name, type, error.constructor?.name];
-    if (names.some((one) => typeof one === 'string' && NAMES.test(one)) || CODES.includes(code)) return true;
+    if (names.some(isLostName) || CODES.includes(code)) return true;
+    if (code === GRPC_DEADLINE_EXCEEDED && 'metadata' in error) return true;
     const status = findHttpStatus(error) ?? 0;
     if (status >= 500 || status === REQUEST_TIMEOUT) return true;
     // Stripe's client keeps the cause in `detail`.
@@ -53,6 +78,10 @@ export function isLostReply(error: unknown, causes = CAUSES_MAXIMUM): boolean {
     // A getter has thrown.
     return false;
   }
+}
+
+function isLostName(name: unknown): boolean {
+  return NAMES.includes(name) || (typeof name === 'string' && TIMEOUT_OR_ABORT.test(name));
 }
 
 /** Returns the status of an HTTP response that is an error. */

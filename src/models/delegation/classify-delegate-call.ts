@@ -37,6 +37,7 @@ export function classifyDelegateCall(
         ...outcome,
         effect: findReportedEffect(record),
         ...(record.reports?.listed.some(({ unanswered }) => unanswered) && { hasUnanswered: true }),
+        ...(record.reports?.listed.some(({ inDoubt }) => inDoubt) && { hasDoubt: true }),
       };
     case 'failed':
     case 'denied':

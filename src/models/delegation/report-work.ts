@@ -64,6 +64,7 @@ export function reportWork(
       partlyDone: isUnfinished && isPartlyDone,
       uncertain: isUnfinished && isUncertain,
       unanswered: hasUnanswered ? isUnfinished : undefined,
+      inDoubt: isUnfinished && transcript.state.isInDoubt,
     }),
     ...(isSilent && { silent: true }),
     calls: limitCounts(addCounts(before?.calls ?? [], calls)),

@@ -6,7 +6,7 @@ import type { AgentTools } from '../tools/agent-tools';
 import { CallHistory } from './call-history';
 import { readHistory } from './handed-history';
 import { waive } from './inherited-writes';
-import { readEarlierWork } from './read-earlier-work';
+import { readEarlierWork, readReplacedDoubts } from './read-earlier-work';
 
 /** Returns the history by which the gate judges the calls of a model agent. */
 export async function openHistory<Input, Output>(
@@ -16,7 +16,11 @@ export async function openHistory<Input, Output>(
   const { agent, context, transcript, tools } = setup;
   const { delegates, definition } = agent;
   const replacedWrites = rights.hasWrites
-    ? [...(await readTurnWrites(setup)), ...(await readEarlierWork(context, tools.attempt))]
+    ? [
+        ...(await readTurnWrites(setup)),
+        ...(await readEarlierWork(context, tools.attempt)),
+        ...(await readReplacedDoubts(context, tools.attempt)),
+      ]
     : [];
   return new CallHistory(tools, {
     transcript,

@@ -1,4 +1,4 @@
-/** Reads the writes of a delegate's earlier calls. `core/delegation/earlier-work.ts` finds their steps. */
+/** Reads the writes of a delegate's earlier calls, which `core/delegation/earlier-work.ts` finds, and of replaced agents. */
 import type { AgentContext } from '../../activities/agent-context';
 import type { AttemptState } from '../../activities/attempt/attempt-state';
 import { mayHaveEffect } from '../../core/delegation/classify-call';
@@ -29,6 +29,17 @@ export async function readEarlierWork(context: Context, attempt: AttemptState): 
   );
   const ordered = found.flat().toSorted(compareOrder);
   return markSettled(ordered.map(({ write }) => ({ ...write, isOfEarlierCall: true })));
+}
+
+/** Returns the unanswered writes of the agents that had the step before, unless they are settled. */
+export async function readReplacedDoubts(context: Context, attempt: AttemptState): Promise<ReplacedWrite[]> {
+  const found = await mapConcurrently(
+    attempt.replacement?.replaced ?? [],
+    READS_AT_ONCE,
+    ({ agent, action }) => readWork({ agent, action, order: '' }, context, attempt),
+  );
+  const writes = found.flatMap((ofAgent) => ofAgent.toSorted(compareOrder).map(({ write }) => write));
+  return markSettled(writes).filter(({ unanswered }) => unanswered !== undefined && !unanswered.isWaived);
 }
 
 async function readWork(

@@ -64,6 +64,12 @@ export interface AgentPart {
    * (`transcript.state.cutOff`), but no handoff. The first part that returns work decides.
    */
   checkAnswer?(conversation: Conversation, answer: GivenAnswer): Promise<UnfinishedWork | undefined>;
+  /** Runs before `work` fails the step. Returns the work that goes back or fails it, or undefined if the answer counts. */
+  beforeFailure?(
+    conversation: Conversation,
+    text: string,
+    work: UnfinishedWork,
+  ): Promise<UnfinishedWork | undefined>;
   /** Returns fields that go to the next agent, together with the conversation. */
   beforeHandoff?(conversation: Conversation): Promise<object>;
   /** Runs when the next agent has returned the step's output. */

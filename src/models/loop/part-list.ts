@@ -109,6 +109,17 @@ export class PartList implements Required<Omit<AgentPart, 'tools' | 'requiredCal
     return undefined;
   }
 
+  async beforeFailure(
+    conversation: Conversation,
+    text: string,
+    given: UnfinishedWork,
+  ): Promise<UnfinishedWork | undefined> {
+    let work: UnfinishedWork | undefined = given;
+    for (const part of this.parts)
+      if (work && part.beforeFailure) work = await part.beforeFailure(conversation, text, work);
+    return work;
+  }
+
   async beforeHandoff(conversation: Conversation): Promise<object> {
     const fields = {};
     for (const part of this.parts) Object.assign(fields, await part.beforeHandoff?.(conversation));

@@ -40,36 +40,42 @@ export function findEndlessChoice(conversation: Conversing<unknown>): string | u
   return 'cannot end, because `toolChoice` requires its write in every step';
 }
 
+/** Returns true if {@link requestMoreWork} would throw, because the model has had all its chances. */
+export function hasNoChanceLeft(
+  conversation: Conversing<unknown>,
+  models: ModelCalls,
+  work: UnfinishedWork,
+  ended: string | undefined,
+): boolean {
+  return findObstacle(conversation, work, ended) !== undefined && !isRetried(conversation, models);
+}
+
 /**
  * Counts and logs that an answer goes back, and returns the text for the model. Throws WorkIncomplete if the model gets
  * no further chance. `ended`: the reason if the loop must not continue.
  */
 export function requestMoreWork(
-  { context, transcript, requiredCalls }: Conversing<unknown>,
+  conversation: Conversing<unknown>,
   models: ModelCalls,
   work: UnfinishedWork,
   ended?: string,
 ): string {
+  const { context, transcript, requiredCalls } = conversation;
   const { state } = transcript;
-  const missing = requiredCalls?.missing ?? 0;
-  const completed = (state.calls ?? []).reduce((sum, { done = 0 }) => sum + done, 0);
-  const last = state.sentBack ?? { times: 0, missing, completed };
-  const hasProgressed = work.kind === 'calls' ? missing < last.missing : completed > last.completed;
-  let times = hasProgressed ? 0 : last.times;
-  const obstacle = work.hasOwnLimit ? undefined : (ended ?? findObstacle(state, work, times));
+  let progress = readProgress(conversation, work);
+  const obstacle = findObstacle(conversation, work, ended);
   if (obstacle !== undefined || work.failure !== undefined) {
-    if (models.hasSent || state.retries >= context.resolutions) {
+    if (!isRetried(conversation, models)) {
       if (work.failure !== undefined) throw work.failure;
       const message = `The model did not finish its work, and ${obstacle}: ${work.problem}`;
       throw (
         requiredCalls?.makeFailure('WorkIncomplete', message) ?? new CadreError('WorkIncomplete', message)
       );
     }
-    // The step has failed with this answer before. A person retried it and wants a new one.
     Object.assign(state, { retries: state.retries + 1, left: state.maxSteps });
-    times = 0;
+    progress = { ...progress, times: 0 };
   }
-  state.sentBack = { times: times + 1, missing, completed };
+  state.sentBack = { ...progress, times: progress.times + 1 };
   // Earlier repairs would take the tools away.
   Object.assign(state, { repairs: 0, brokenAnswers: undefined, before: undefined });
   context.decide({
@@ -79,7 +85,31 @@ export function requestMoreWork(
   return `Your last answer was not used: ${work.problem}. ${work.remedy}`;
 }
 
-function findObstacle({ left }: LoopState, { steps }: UnfinishedWork, times: number): string | undefined {
-  if (times >= RETURNS_MAXIMUM) return 'made no progress after two reminders';
-  return left < steps ? 'has too few steps left (`maxSteps`)' : undefined;
+/** Returns true if the step has failed with this answer before, and a person who wants a new one has retried it. */
+function isRetried({ context, transcript }: Conversing<unknown>, models: ModelCalls): boolean {
+  return !models.hasSent && transcript.state.retries < context.resolutions;
+}
+
+/** `times`: how often an answer has gone back since the last progress. */
+function readProgress(
+  { transcript: { state }, requiredCalls }: Conversing<unknown>,
+  work: UnfinishedWork,
+): NonNullable<LoopState['sentBack']> {
+  const missing = requiredCalls?.missing ?? 0;
+  const completed = (state.calls ?? []).reduce((sum, { done = 0 }) => sum + done, 0);
+  const last = state.sentBack ?? { times: 0, missing, completed };
+  const hasProgressed = work.kind === 'calls' ? missing < last.missing : completed > last.completed;
+  return { times: hasProgressed ? 0 : last.times, missing, completed };
+}
+
+function findObstacle(
+  conversation: Conversing<unknown>,
+  work: UnfinishedWork,
+  ended: string | undefined,
+): string | undefined {
+  if (work.hasOwnLimit) return undefined;
+  if (ended !== undefined) return ended;
+  if (readProgress(conversation, work).times >= RETURNS_MAXIMUM)
+    return 'made no progress after two reminders';
+  return conversation.transcript.state.left < work.steps ? 'has too few steps left (`maxSteps`)' : undefined;
 }

@@ -4,7 +4,7 @@ import { CadreError, isCadreError } from '../../core/errors/failures';
 import { oneLine } from '../../core/text/one-line';
 import type { Conversing } from '../loop/transcript';
 import type { Shortfall } from './describe-unfinished';
-import { listShownCalls } from './recovery-check';
+import { listShownCalls, showCall } from './recovery-check';
 import type { ShownCall } from './recovery-question';
 
 /** The reason why a person decides. */
@@ -14,6 +14,8 @@ export interface CheckedAnswer {
   readonly answer: string;
   /** False if the conversation has ended with a handoff. */
   readonly canContinue: boolean;
+  /** Present if `calls`, `check` or another rule has rejected the answer. */
+  readonly problem?: string;
 }
 
 export interface WorkDecision {
@@ -24,6 +26,7 @@ export interface WorkDecision {
 const DOUBTS = {
   unanswered: 'A write got no answer, so it may have happened.',
   reported: 'The result of a write only says that it has failed.',
+  delegate: "A delegate's records do not show whether its work is complete.",
   unreliable: 'Later calls may have made up for a failed write, but the model cannot judge that reliably.',
   untrusted: 'Only untrusted text shows that a failed write is no longer needed.',
 } as const;
@@ -38,13 +41,18 @@ export async function askAboutWork(
   { context, transcript, tools }: Conversing<unknown>,
   shortfall: Shortfall,
   doubt: WorkDoubt,
-  { answer, canContinue }: CheckedAnswer,
+  { answer, canContinue, problem }: CheckedAnswer,
 ): Promise<WorkDecision | undefined> {
   const { open, completed } = listShownCalls(shortfall);
-  const names = oneLine([...new Set(open.map(({ name }) => name))].join(', '), NAMES_LENGTH);
+  const names = listNames(open);
+  // Only a call that has run as a step with an undo has no key.
+  const undone = shortfall.open.filter(({ outcome }) => outcome.kind === 'unanswered' && !outcome.key);
   const sentences = [
     `Is the work of ${tools.agent} complete? Calls of ${names} did not complete.`,
     DOUBTS[doubt],
+    undone.length > 0 &&
+      `The compensation of ${listNames(undone.map(showCall))} takes such a call back, also if you keep the work.`,
+    problem && `The answer has also failed a rule: ${oneLine(problem, NAMES_LENGTH)}.`,
     shortfall.cutOff && 'A limit has also cut the agent off.',
     shortfall.conflicts.length > 0 && 'Its workspace also has conflict markers.',
     'Answer "keep" to accept the work as it is,',
@@ -84,6 +92,10 @@ export async function askAboutWork(
   }
   const message = `A person chose to undo the work, because calls of ${names} did not complete`;
   throw new CadreError('WorkRejected', note === '' ? message : `${message}: ${oneLine(note, ANSWER_LENGTH)}`);
+}
+
+function listNames(calls: readonly ShownCall[]): string {
+  return oneLine([...new Set(calls.map(({ name }) => name))].join(', '), NAMES_LENGTH);
 }
 
 function toAbout({ name, input, result }: ShownCall): object {

@@ -56,12 +56,16 @@ export class CallCounter {
   private readonly handed: readonly CallTally[];
   private readonly remaining: RemainingCall[];
 
-  /** `names`: all tools and delegates of the agent. */
+  /**
+   * `names`: all tools and delegates of the agent.
+   * `mayHaveHappened`: returns true if an incomplete call of a tool may have had its effect, which a person will judge.
+   */
   constructor(
     readonly rules: CallRules,
     private readonly names: readonly string[],
     private readonly transcript: { readonly state: LoopState },
     { handed, remaining }: InheritedCalls,
+    private readonly mayHaveHappened: (name: string) => boolean,
   ) {
     this.handed = handed;
     this.remaining = [...remaining];
@@ -205,7 +209,8 @@ export class CallCounter {
 
   private failIfRefused(name: string, calls: readonly IncompleteCall[]): void {
     const refused = calls.find((call) => call.name === name && call.isRefused);
-    if (refused === undefined) return;
+    // A person may refuse a second try because the first has happened.
+    if (refused === undefined || this.mayHaveHappened(name)) return;
     const problem = `A required call of ${name} was not approved: ${oneLine(refused.reason, REASON_LENGTH)}`;
     this.failure ??= this.makeFailure('RequiredCallRefused', problem);
   }

@@ -71,8 +71,8 @@ export function describeSkipped(skipped: readonly EndedCall[]): UnfinishedWork {
 }
 
 /** Returns the request after a person has sent the answer back. */
-export function describeContinued(shortfall: Shortfall, answer: string, note: string): UnfinishedWork {
-  const { failure: _failure, remedy, ...work } = describeUnfinished(shortfall, answer);
+export function describeContinued(unfinished: UnfinishedWork, note: string): UnfinishedWork {
+  const { failure: _failure, remedy, ...work } = unfinished;
   const ofPerson = note === '' ? '' : ` A person who has checked your work writes: ${note}`;
   return { ...work, remedy: remedy + ofPerson, hasOwnLimit: true };
 }

@@ -5,6 +5,7 @@
  *    conflict markers. A write that the answer has only as text is open too.
  * 2. Unfinished work fails the step. In a chat turn, or if a model has called the agent, the step only reports it.
  * 3. If the records do not decide, the step waits for a person. `open-writes.ts` and `judge-work.ts` have the rules.
+ *    That also holds if `calls` or `check` would fail the step while an open write may have happened.
  * 4. A handoff passes open work on to the next model agent. After a handoff to code, this agent checks it.
  */
 import { isModelAgent } from '../../activities/definition/model-agent-mark';
@@ -45,7 +46,7 @@ import {
 import { findEarlierOpenWrites, hasEarlierOpenWrite } from './earlier-open-writes';
 import { hasHandedWork, readHandedWork, storeHandedWork } from './handed-work';
 import { hasCompletedMax } from './has-completed-max';
-import { type Work, judgeWork } from './judge-work';
+import { type Judgement, type Work, findDoubt, judgeWork } from './judge-work';
 import { type DeclaredRights, markOpenWrites } from './mark-open-writes';
 import { findOpenWrites } from './open-writes';
 
@@ -108,11 +109,27 @@ class FinalCheck implements AgentPart {
     }
     const ending = await this.settle(conversation, work, ask, { answer: text, canContinue: true });
     if (ending === 'accepted') return undefined;
-    // The conversation continues only after a person's answer or retry, which gives the model new steps.
+    const unfinished = describeUnfinished(work, text);
+    if (ending !== 'failed') return continueWork(conversation, unfinished, ending.note);
+    // The conversation continues only after a person's retry, which gives the model new steps.
     state.cutOff = undefined;
-    if (ending === 'failed') return describeUnfinished(work, text);
-    Object.assign(state, { continuedByPerson: (state.continuedByPerson ?? 0) + 1, left: state.maxSteps });
-    return describeContinued(work, text, ending.note);
+    return unfinished;
+  }
+
+  async beforeFailure(
+    conversation: Conversation,
+    answer: string,
+    unfinished: UnfinishedWork,
+  ): Promise<UnfinishedWork | undefined> {
+    // The final check has settled its own findings, and a chat's user decides in the next turn.
+    if (unfinished.kind === 'openWork' || turnOfTask(conversation.context.task) !== undefined)
+      return unfinished;
+    const work = { ...(await this.readWork(conversation)), cutOff: this.findCutOff(conversation) };
+    const doubt = findDoubt(work);
+    const given = { answer, canContinue: true, problem: unfinished.problem };
+    const decision = doubt && (await askAboutWork(conversation, work, doubt, given));
+    if (decision === undefined) return unfinished;
+    return decision.choice === 'keep' ? undefined : continueWork(conversation, unfinished, decision.note);
   }
 
   async beforeHandoff(conversation: Conversation): Promise<object> {
@@ -147,7 +164,7 @@ class FinalCheck implements AgentPart {
     const judgement = await judgeWork(conversation, work, ask, isReported);
     if (judgement === 'finished') return 'accepted';
     if (isReported) {
-      markUnfinished(conversation);
+      markUnfinished(conversation, judgement);
       return 'accepted';
     }
     if (judgement === 'unfinished') return 'failed';
@@ -246,8 +263,19 @@ function canReturnSkipped(conversation: Conversation, { isStopped, stepsBeforeSt
   return Math.min(left, stepsBeforeStop) >= CALLS_TO_FINISH;
 }
 
+/** Gives the model new steps, after a person has sent its answer back. */
+function continueWork(
+  { transcript: { state } }: Conversation,
+  work: UnfinishedWork,
+  note: string,
+): UnfinishedWork {
+  const continuedByPerson = (state.continuedByPerson ?? 0) + 1;
+  Object.assign(state, { continuedByPerson, left: state.maxSteps, cutOff: undefined });
+  return describeContinued(work, note);
+}
+
 /** Marks the step's report. */
-function markUnfinished({ transcript, tools }: Conversation): void {
+function markUnfinished({ transcript, tools }: Conversation, judgement: Judgement): void {
   const writes = (tools.history?.listEnded() ?? []).filter(({ writesOutside }) => writesOutside);
   const isPartlyDone = writes.some(({ outcome }) => mayBeComplete(outcome));
   const hasEffect = writes.some(({ outcome }) => readRemains(outcome).effect !== 'none');
@@ -255,6 +283,7 @@ function markUnfinished({ transcript, tools }: Conversation): void {
     isUnfinished: true,
     isPartlyDone: isPartlyDone || undefined,
     isUncertain: (!isPartlyDone && hasEffect) || undefined,
+    isInDoubt: judgement !== 'unfinished' || undefined,
   });
 }
 

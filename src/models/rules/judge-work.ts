@@ -1,5 +1,5 @@
 /** Decides whether an agent's work is finished, unfinished, or in a doubt that only a person can settle. */
-import type { EndedCall } from '../../storage/transcript/ended-call';
+import { isInDoubt } from '../../core/delegation/call-outcome';
 import type { AskAside } from '../loop/agent-part';
 import type { Conversing } from '../loop/transcript';
 import type { WorkDoubt } from './ask-about-work';
@@ -23,7 +23,7 @@ export async function judgeWork(
   isReported: boolean,
 ): Promise<Judgement> {
   const { open, cutOff, conflicts, hasEarlierTerms } = work;
-  const unfinished = hasEarlierTerms ? 'unfinished' : judgeUnfinished(open);
+  const unfinished = findDoubt(work) ?? 'unfinished';
   if (cutOff !== undefined || conflicts.length > 0) return unfinished;
   if (open.length === 0) return 'finished';
   if (!work.mayBeReplaced) return unfinished;
@@ -38,12 +38,13 @@ export async function judgeWork(
   return verdict.isRecovered ? 'finished' : 'unfinished';
 }
 
-/** An undo would be wrong if an open write has happened after all. */
-function judgeUnfinished(open: readonly EndedCall[]): Judgement {
-  if (open.some(({ outcome }) => isUnanswered(outcome))) return 'unanswered';
-  return open.some(({ outcome }) => outcome.kind === 'failed' && outcome.isReported)
-    ? 'reported'
-    : 'unfinished';
+/** Returns the reason why an open write may have happened after all. An undo would then be wrong. */
+export function findDoubt({ open, hasEarlierTerms }: Work): WorkDoubt | undefined {
+  if (hasEarlierTerms) return undefined;
+  const outcomes = open.map(({ outcome }) => outcome);
+  if (outcomes.some(isUnanswered)) return 'unanswered';
+  if (outcomes.some(isInDoubt)) return 'reported';
+  return outcomes.some((one) => one.kind === 'unfinished' && one.hasDoubt) ? 'delegate' : undefined;
 }
 
 /** Returns true if only a stranger's text follows the last open write. Such text could ask the model for a yes. */

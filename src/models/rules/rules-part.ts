@@ -1,4 +1,7 @@
 /** The options `calls` and `check` as a part of a model agent. */
+import { isInDoubt } from '../../core/delegation/call-outcome';
+import { turnOfTask } from '../../core/thread/turn-of-task';
+import { hasEarlierCassette } from '../../util/wording';
 import type { CheckedAgent } from '../checked-agent';
 import type { AgentPart, UnfinishedWork } from '../loop/agent-part';
 import { CALLS_TO_FINISH } from '../loop/last-call';
@@ -11,6 +14,7 @@ import { type CallRules, checkRuleNames, inheritRules, withoutMinimum } from './
 import { type BoundCheck, checkAnswer } from './check-answer';
 import { type WarningSource, describeWarningsSoFar } from './find-warnings';
 import { readInheritedCalls, restoreCounts } from './inherited-calls';
+import { findOpenWrites } from './open-writes';
 import { checkProviderRules } from './provider-rules';
 
 export interface RulesPart extends AgentPart {
@@ -41,7 +45,9 @@ export async function openRulesPart<Input, Output>(
     return { warningSource, afterTools: () => void (transcript.state.tallies = undefined) };
 
   const inherited = await readInheritedCalls({ ...loop, attempt, tools });
-  const counter = new CallCounter(rules, names, transcript, inherited);
+  const counter = new CallCounter(rules, names, transcript, inherited, (name) =>
+    mayHaveHappened(setup, name),
+  );
   // Each call asks the counter before it runs.
   tools.counter = counter;
   return {
@@ -62,6 +68,14 @@ export async function openRulesPart<Input, Output>(
       return problem === undefined ? undefined : describeFailedCheck(problem);
     },
   };
+}
+
+/** Returns true if the final check would ask a person about an open write of this tool. */
+function mayHaveHappened<Input, Output>({ context, tools }: PartSetup<Input, Output>, tool: string): boolean {
+  if (turnOfTask(context.task) !== undefined || hasEarlierCassette()) return false;
+  return findOpenWrites(tools.log.calls).open.some(
+    ({ name, outcome }) => name === tool && isInDoubt(outcome),
+  );
 }
 
 /** Returns the agent's rules with those that it inherits, and the names of all its tools and delegates. */

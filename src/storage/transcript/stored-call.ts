@@ -30,6 +30,7 @@ export interface StoredOutcome {
   readonly isReported?: true;
   readonly hasReadKey?: true;
   readonly hasUnanswered?: true;
+  readonly hasDoubt?: true;
   readonly shownInput?: string;
   readonly key?: string;
 }
@@ -100,8 +101,13 @@ function decodeSuccess({ isRepeat, isReused, isIdle }: Flags): Success {
 }
 
 function decodeUnfinished(stored: Flags): CallOutcome {
-  const { isIdle = false, hasUnanswered } = stored;
-  return { kind: 'unfinished', isIdle, effect: decodeEffect(stored), ...omitUndefined({ hasUnanswered }) };
+  const { isIdle = false, hasUnanswered, hasDoubt } = stored;
+  return {
+    kind: 'unfinished',
+    isIdle,
+    effect: decodeEffect(stored),
+    ...omitUndefined({ hasUnanswered, hasDoubt }),
+  };
 }
 
 function decodeFailure(stored: StoredOutcome): CallOutcome {
@@ -148,7 +154,7 @@ function encodeFlags(outcome: CallOutcome): Flags {
         ...(outcome.isIdle && { isIdle: true }),
         hasOpenWork: true,
         ...encodeEffect(outcome.effect),
-        ...omitUndefined({ hasUnanswered: outcome.hasUnanswered }),
+        ...omitUndefined({ hasUnanswered: outcome.hasUnanswered, hasDoubt: outcome.hasDoubt }),
       };
     case 'failed': {
       const { returned, hasUsedOnce, isReported, hasReadKey } = outcome;
