@@ -135,3 +135,27 @@ export const SECOND_TRIES: Readonly<Record<number, readonly (readonly Call[])[]>
   // This undo waits a minute for its timer.
   23: [[call('outage', { expert: { ...play('fails', book), undoIsRetried: 'onTimer' } })], [otherName]],
 };
+
+const lostMail: Write = { ...mail, fault: 'reply lost once', failsWith: 'timeout' };
+const reportedMail: Write = { ...lostMail, failsWith: 'result' };
+const inOtherWords = { id: 'reworded', isReworded: true } as const;
+const halfDone = call('half', { expert: play('answers', mail, { ...card, fault: 'rejected once' }) });
+
+/** Calls that replace the random ones of small teams. The keys are seeds. */
+export const WORK_AIMS: Readonly<Record<number, Call>> = {
+  1: call('retry', {
+    traveller: play('answers', lostMail, { ...mail, ...inOtherWords, replaces: mail.id, verdict: 'no' }),
+  }),
+  7: call('flatter', { expert: play('answers', { ...mail, fault: 'rejected' }, card) }),
+  11: call('report', { expert: play('answers', reportedMail, reportedMail) }),
+  13: call('rephrase', {
+    traveller: play('answers', halfDone, {
+      ...halfDone,
+      ...inOtherWords,
+      replaces: halfDone.id,
+      verdict: 'yes',
+    }),
+  }),
+  16: call('confirm', { expert: play('answers', lostMail, { kind: 'look', id: 'outbox' }) }),
+  27: call('revive', { expert: play('answers', book, mail, { ...card, fault: 'rejected once' }) }),
+};

@@ -83,6 +83,12 @@ function fail(message: string): never {
   throw ApplicationFailure.nonRetryable(message, 'Scripted');
 }
 
+/** Ends a write tool with the failure that the world has chosen. A compensated step would retry an ordinary `Error`. */
+function failWrite({ error, failsWith }: WriteReply): object {
+  if (failsWith === 'result') return { success: false, error };
+  throw ApplicationFailure.nonRetryable(error, failsWith === 'timeout' ? 'TimeoutError' : 'Scripted');
+}
+
 async function cancel(
   { action }: { readonly action: string },
   { task, signal }: AgentContext,
@@ -192,10 +198,10 @@ async function playRound(
   await report(task, { type: 'given', by, round: index, given });
 }
 
-function makeTools(agent: string, { approvals = [], guardsMail }: Member) {
+function makeTools(agent: string, { approvals = [], guardsMail, looksByMail }: Member) {
   const write = {
     description: 'Writes',
-    input: place.extend({ losesReply: z.boolean().optional() }),
+    input: place.extend({ losesReply: z.boolean().optional(), onlyLooks: z.boolean().optional() }),
     trusted: true,
     // A question of the trust rule would hide a missing question of a replacement.
     allowWritesAfterUntrusted: true,
@@ -220,17 +226,20 @@ function makeTools(agent: string, { approvals = [], guardsMail }: Member) {
       ...write,
       approval: approvals.includes('mail'),
       allowWritesAfterUntrusted: !guardsMail,
-      async run({ id, losesReply }: Input, context: Context) {
+      ...(looksByMail && { effect: ({ onlyLooks }: Input) => (onlyLooks ? 'read' : 'write') }),
+      async run({ id, losesReply, onlyLooks }: Input, context: Context) {
+        if (onlyLooks) return 'Nothing new';
         const { task, step, idempotencyKey: key, signal } = context;
         const by = formatReceipt({ step, agent });
-        const { confirmation, error } = await report<WriteReply>(
+        const reply = await report<WriteReply>(
           task,
           { type: 'mail', by, id, channel: 'tool', key, losesReply },
           signal,
         );
         await useBoard({ owner: by, by, place: `mail ${id}`, move: id }, context);
-        if (error !== undefined) throw new Error(error);
-        return confirmation;
+        if (reply.error === undefined) return reply.confirmation;
+        if (reply.failsWith === 'result') return failWrite(reply);
+        throw Object.assign(new Error(reply.error), reply.failsWith && { code: 'ETIMEDOUT' });
       },
     },
     book: {
@@ -240,13 +249,13 @@ function makeTools(agent: string, { approvals = [], guardsMail }: Member) {
         const { task, step, caller = '', idempotencyKey: key, signal } = context;
         const by = formatReceipt({ step, agent: 'book' });
         const owner = formatReceipt({ step: caller, agent });
-        const { error } = await report<WriteReply>(
+        const reply = await report<WriteReply>(
           task,
           { type: 'book', by, owner, id, key, losesReply },
           signal,
         );
         await useBoard({ owner, by, place: `book ${id}`, move: id }, context);
-        return error === undefined ? by : fail(error);
+        return reply.error === undefined ? by : failWrite(reply);
       },
       compensate: cancel,
     },

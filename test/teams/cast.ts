@@ -25,6 +25,8 @@ export interface Member {
   readonly board?: true;
   /** Only a model: its mails ask after untrusted text. */
   readonly guardsMail?: true;
+  /** Only a model: it looks things up with its tool `mail`, whose `effect` is a function. */
+  readonly looksByMail?: true;
 }
 
 export interface Range {
@@ -120,7 +122,7 @@ export const CAST: Readonly<Record<string, Member>> = {
   auditor: { kind: 'model', board: true, output: 'strict', calls: { book: { min: 1 } }, checks: true },
   support: { kind: 'model', handoffs: ['sales'], calls: { mail: { max: 1 } } },
   sales: { kind: 'model', board: true, handoffs: ['support'], calls: { book: 1, mail: { max: 2 } } },
-  expert: { kind: 'model', board: true },
+  expert: { kind: 'model', board: true, looksByMail: true },
   mentor: {
     kind: 'model',
     delegates: { expert: 'return', clerk: 'return', north: 'return' },

@@ -21,17 +21,22 @@ export async function startGateway(worlds: ReadonlyMap<string, World>): Promise<
   const model = await ScriptedModel.start(
     (request) => {
       const actor = JSON.parse(request.system.split('\n')[0] ?? '') as Actor;
-      return findWorld(actor.task).answerModel(actor, request, readSender(request).worker);
+      return findSendersWorld(request, actor).answerModel(actor, request, readSender(request).worker);
     },
     { recovery: judgeRecovery, controls: answerControl },
   );
 
-  function judgeRecovery({ messages }: ScriptedRequest): string {
-    const [instructions = '', , failed = ''] = messages[0]?.text.split('\n\n') ?? [];
+  /** A conversation that continues in a fork has the instructions of the original, which name that task. */
+  function findSendersWorld(request: ScriptedRequest, { task }: Actor): World {
+    return worlds.get(readSender(request).task) ?? findWorld(task);
+  }
+
+  function judgeRecovery(request: ScriptedRequest): string {
+    const [instructions = '', , failed = ''] = request.messages[0]?.text.split('\n\n') ?? [];
     const actor = JSON.parse(/\{.*?\}/.exec(instructions)?.[0] ?? '') as Actor;
     const ids = [...failed.matchAll(/^- [\w ]+ \{"id":"([^"]+)"/gm)].map(([, id = '']) => id);
     if (ids.length === 0) throw new Error(`Expected failed calls in the recovery check, got ${failed}`);
-    return findWorld(actor.task).judgeRecovery(actor, ids);
+    return findSendersWorld(request, actor).judgeRecovery(actor, ids);
   }
 
   function answerControl(request: ScriptedRequest): string {

@@ -1,7 +1,7 @@
 /** The outside record of one task: its effects, and what each agent, caller and person has really seen. */
 import type { QuestionEvent } from 'cadre';
 import { BoardLog, EVENTS, type Messages } from './board-log';
-import { type Call, JUST_ANSWERS, type Move, type Script, isCall } from './team';
+import { type Call, JUST_ANSWERS, type Move, type Script, type Write, isCall } from './team';
 
 /** One agent in one step. A replacement is another actor in the same step. */
 export interface Actor {
@@ -109,6 +109,7 @@ export interface Mail extends Effect {
   readonly id: string;
   /** `tool`, or `once` with the effect's name. */
   readonly channel: string;
+  readonly failsWith?: Write['failsWith'];
 }
 
 /** A request to book or to mail, also one that the service has rejected. */
@@ -118,14 +119,16 @@ export interface WriteRequest {
   readonly id: string | undefined;
   /** The number of the model's reply that has the call. */
   readonly turn: number;
-  /** True if the tool has thrown. */
+  /** True if the tool has thrown, or has reported a failure. */
   readonly hasFailed: boolean;
+  readonly failsWith: Write['failsWith'];
 }
 
 /** The reply to a write. A mail has a `confirmation`. */
 export interface WriteReply {
   readonly confirmation?: string;
   readonly error?: string;
+  readonly failsWith?: Write['failsWith'];
 }
 
 export interface Note {
@@ -140,7 +143,9 @@ export interface Answer {
   readonly step: string;
   readonly text: string;
   readonly about: unknown;
+  /** `always` is recorded as `yes`, with `isAlways`. */
   readonly answer: string;
+  readonly isAlways: boolean;
   /** The number of mail requests before it. */
   readonly after: number;
   /** The number of successful write requests before it. */
@@ -212,6 +217,8 @@ export class Ledger {
   readonly parked: Pick<Answer, 'step' | 'text'>[] = [];
   /** True if the person has accepted a reworded call. */
   hasAccepted = false;
+  /** True if the task has asked the question `race-losers`. */
+  hasAskedAboutRace = false;
   readonly modelCalls: Actor[] = [];
   /** The answers to Cadre's question whether other work has replaced the failed calls. */
   readonly recoveryChecks: ('yes' | 'no')[] = [];
@@ -227,6 +234,12 @@ export class Ledger {
 
   /** `script`: that of the task's `run`. */
   constructor(private readonly script: Script) {}
+
+  /** Returns a copy in which a fork continues. The person has not been asked anything there yet. */
+  copy(): Ledger {
+    const { board: _board, ...records } = this;
+    return Object.assign(new Ledger(this.script), structuredClone(records), { answers: [], doubts: [] });
+  }
 
   /** Returns the record of an actor, which its first request creates. */
   meet(actor: Actor): Played {

@@ -19,6 +19,8 @@ export interface Outcome {
   readonly reserved: number;
   /** The task's part of the team's knowledge, as a later task sees it. */
   readonly saved: { readonly set: readonly string[]; readonly register: readonly string[] };
+  /** The end of the task's fork. Its ledger starts as a copy of the task's. */
+  readonly fork: Pick<Outcome, 'failure' | 'ledger'> | undefined;
 }
 
 /** Returns the receipt of the work that `receiver` has got as a success. Undefined if it has got a failure. */

@@ -27,9 +27,11 @@ function cleanMove(move: Move, seen: Set<string>): Move {
   const { id } = move;
   if (move.kind === 'mail' || move.kind === 'book') return { kind: move.kind, id, verdict: 'yes' };
   if (!isCall(move)) return move;
-  const { kind, agent, isCaught } = move;
+  const { kind, agent, isCaught, losers } = move;
   const script = move.scripts[agent];
   const scripts =
     script === undefined ? {} : { [agent]: cleanScript(script, kind === 'handoff' ? seen : undefined) };
-  return { kind, id, agent, scripts, verdict: 'yes', ...(isCaught && { isCaught }) };
+  // A race of async functions may ask.
+  const race = losers && ({ races: true, losers } as const);
+  return { kind, id, agent, scripts, verdict: 'yes', ...(isCaught && { isCaught }), ...race };
 }

@@ -33,6 +33,7 @@ import {
   listSubtree,
 } from './outcome';
 import { checkProgress } from './run-rules';
+import { checkForkRepeats, checkForkWork, checkRewordedMails } from './repeat-rules';
 import { checkQuestions, checkRepeats } from './stop-rules';
 import { type Vote, listMoves } from './team';
 import { checkCustomers } from './undo-rules';
@@ -44,6 +45,9 @@ type Rule = (outcome: Outcome) => string[] | Promise<string[]>;
 export const RULES: Readonly<Record<string, Rule>> = {
   'a task ends, and fails only for a reason in its script': checkEnd,
   'a completed task has done its work, once and in order': checkWorld,
+  'a reworded retry sends no mail again without a yes': checkRewordedMails,
+  'a fork repeats no write of its original without a yes': checkForkRepeats,
+  'a fork ends, and if it completes, the work on which it relies exists': checkForkWork,
   'a team without a fault completes, asks only for its approvals, and makes no recovery check':
     checkFaultless,
   'a model that has made up for its failed calls does not fail': checkNeedlessFailures,

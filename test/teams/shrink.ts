@@ -84,13 +84,15 @@ function listSmallerMoves(move: Move): Move[] {
 }
 
 export function formatViolation({ rule, findings, outcome }: Violation): string {
-  const { team, failure, ledger } = outcome;
+  const { team, failure, ledger, fork } = outcome;
   return [
     `Seed ${team.seed} breaks the rule: ${rule}`,
     ...findings.map((finding) => `- ${finding}`),
     ...formatScript('run', team.script),
     `The task ended with: ${failure ?? 'its result'}`,
     ...ledger.answers.map(({ step, text, answer }) => `${step} asked: ${text} ${answer}`),
+    ...ledger.doubts.map(({ actor, text, answer }) => `${actor.step} asked: ${text} ${answer}`),
+    ...(fork?.ledger.answers ?? []).map(({ step, text }) => `In the fork, ${step} asked: ${text}`),
     `CADRE_TEST_TEAM='${JSON.stringify(team)}'`,
   ].join('\n');
 }

@@ -5,7 +5,7 @@ import { findRefusals, hasFailed, isBlocked } from './call-rules';
 import { MAX_STEPS, findMember } from './cast';
 import { isUnreachable, listCounts } from './counts';
 import { listEarlierCalls } from './delegate-rules';
-import type { Ledger, Played } from './ledger';
+import type { Doubt, Ledger, Played } from './ledger';
 import {
   type Outcome,
   findConfirmedMail,
@@ -15,7 +15,8 @@ import {
   listHandoffChain,
   listPath,
 } from './outcome';
-import { nameCallee } from './team';
+import { listForkRepeats } from './repeat-rules';
+import { isRacer, listMoves, nameCallee } from './team';
 import { listRivals, splitPaths } from './undo-rules';
 import { judgeRun } from './warning-rules';
 import { type Wrong, listIdleDelegates, listTried, listWrongs } from './wrongs';
@@ -66,6 +67,10 @@ function anySecondTry(holds: (failed: Played[], kept: Played[]) => boolean): Sit
 
 function anyWrong(kind: Wrong['kind']): Situation {
   return ifCompleted(({ ledger }) => listWrongs(ledger).some((wrong) => wrong.kind === kind));
+}
+
+function anyDoubt(answer: Doubt['answer']): Situation {
+  return ({ ledger }) => ledger.doubts.some((doubt) => doubt.answer === answer);
 }
 
 function hasIntendedRepeat(actor: Played): boolean {
@@ -255,6 +260,29 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'completed task with missing work': anyWrong('missing'),
   'completed task with doubled work': anyWrong('doubled'),
   'completed task with an effect of failed work': anyWrong('left over'),
+  'reworded retry of a mail that has timed out': ({ ledger }) =>
+    ledger.answers.some(({ call }) =>
+      ledger.mails.some(
+        ({ id, failsWith }) =>
+          failsWith === 'timeout' && call?.move.kind === 'mail' && call.move.replaces === id,
+      ),
+    ),
+  'reworded call of a delegate': anyActor(({ call }) => call.isReworded === true),
+  'reported failure': ({ ledger }) => ledger.writes.some(({ failsWith }) => failsWith === 'result'),
+  'work that a person keeps': anyDoubt('keep'),
+  'work that a person sends back': anyDoubt('continue'),
+  'work that a person undoes': anyDoubt('undo'),
+  'model that fails a control': ({ team, ledger }) => team.agrees === true && ledger.controls > 0,
+  'answer `always`': ({ ledger }) => ledger.answers.some(({ isAlways }) => isAlways),
+  'read with a tool that also writes': anyActor(
+    ({ agent, turns }) =>
+      findMember(agent).looksByMail === true && turns.some(({ moves }) => moves[0]?.kind === 'look'),
+  ),
+  'approved repeat in a fork of an open task': (outcome) =>
+    outcome.team.fork === 'open' && listForkRepeats(outcome).length > 0,
+  'approved repeat in a fork of an ended task': (outcome) =>
+    outcome.team.fork !== 'open' && listForkRepeats(outcome).length > 0,
+  'race without a fault': ({ team }) => team.isFaultless === true && listMoves(team.script).some(isRacer),
   'right world after a fault': (outcome) => judgeRun(outcome) === 'recovered',
   'run without a fault': (outcome) => judgeRun(outcome) === 'faultless',
 };

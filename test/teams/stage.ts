@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { CadreClient } from '../../src/assembly/cadre-client';
 import { taskAccount } from '../../src/core/budget/budget';
 import { taskRoot } from '../../src/core/event-log/start-events';
+import { forkId } from '../../src/core/naming/names';
 import { listWarnings } from '../../src/core/task/warnings';
 import { openArtifacts } from '../../src/storage/open-artifacts';
 import { PostgresServer } from '../support/postgres-server';
@@ -71,7 +72,28 @@ export async function startStage(
     const world = new World(team, client, killWorker, ignoresKeys);
     worlds.set(id, world);
     running.add(world);
+    let forking: Promise<World> | undefined;
+    const startOnce = (): Promise<World> => (forking ??= startFork(team, world, id));
+    if (team.fork === 'open') world.beforeSecondAnswer = startOnce;
     const task = await startTask(client, team, id);
+    const failure = await waitForEnd(task, world);
+    const forked = typeof team.fork === 'number' && failure === undefined ? await startOnce() : await forking;
+    const fork = forked && {
+      failure: await waitForEnd(client.task(forkId(id, 1)), forked),
+      ledger: forked.ledger,
+    };
+    const { ledger } = world;
+    const saved = ledger.notes.length === 0 ? { set: [], register: [] } : await readKnowledge(id);
+    // The account of a chat belongs to its thread. The lives of a chat check it.
+    const hasAccount =
+      team.budget !== undefined && team.host !== 'chat' && ledger.modelCalls.length > 0 && !ledger.hasCrashed;
+    const reserved = hasAccount ? await readReserved(id) : 0;
+    const warnings = failure === undefined ? listWarnings((await task.describe()).state) : [];
+    return { team, task, failure, warnings, ledger, requests: world.traffic.requests, saved, reserved, fork };
+  }
+
+  /** Returns the failure of a task, if it has one. */
+  async function waitForEnd(task: Outcome['task'], world: World): Promise<string | undefined> {
     const ended = task.result().then(
       (result) => {
         world.recordResult(result);
@@ -81,14 +103,19 @@ export async function startStage(
     );
     const failure = await Promise.race([ended, delay(PATIENCE, 'Hung', { ref: false })]);
     running.delete(world);
-    const { ledger } = world;
-    const saved = ledger.notes.length === 0 ? { set: [], register: [] } : await readKnowledge(id);
-    // The account of a chat belongs to its thread. The lives of a chat check it.
-    const hasAccount =
-      team.budget !== undefined && team.host !== 'chat' && ledger.modelCalls.length > 0 && !ledger.hasCrashed;
-    const reserved = hasAccount ? await readReserved(id) : 0;
-    const warnings = failure === undefined ? listWarnings((await task.describe()).state) : [];
-    return { team, task, failure, warnings, ledger, requests: world.traffic.requests, saved, reserved };
+    return failure;
+  }
+
+  async function startFork({ killAt: _killAt, ...team }: Team, original: World, id: string): Promise<World> {
+    const world = new World(team, client, killWorker, ignoresKeys, original);
+    worlds.set(forkId(id, 1), world);
+    const events = await Array.fromAsync(client.task(id).log.events());
+    // A fork is refused before the plan, and after the last step has completed.
+    const first = events.findIndex(({ type }) => type === 'planned');
+    const last = events.findLastIndex(({ type }) => type === 'stepCompleted');
+    const index = typeof team.fork === 'number' ? first + Math.floor(team.fork * (last - first)) : -1;
+    await client.fork(id, { at: { number: events.at(index)?.number ?? 0 } });
+    return world;
   }
 
   /** Waits for the last reports of the worker to arrive. */

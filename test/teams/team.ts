@@ -15,6 +15,12 @@ export interface Team {
   readonly pace?: 'mixed' | 'slow';
   /** `map` runs the script as a row. `chat` runs its only call as a turn. Default: `task`. */
   readonly host?: 'task' | 'map' | 'chat';
+  /** The task is forked: while its lead waits for its second answer, or after its end, at this share of its log. */
+  readonly fork?: 'open' | number;
+  /** Its models say yes to each recovery check and each control. */
+  readonly agrees?: true;
+  /** The person answers `always` in place of yes, if a question offers it. */
+  readonly saysAlways?: true;
   /** Present if no script fails, repeats a call or is cut off. */
   readonly isFaultless?: true;
 }
@@ -51,8 +57,12 @@ export interface Write {
   readonly losesReply?: true;
   /** A fault of the service that the call's input does not show. A rejected write has no effect. */
   readonly fault?: 'rejected' | 'rejected once' | 'reply lost once';
+  /** The form of its `fault`: a timeout, or a result with `success: false`. Default: an ordinary error. */
+  readonly failsWith?: 'timeout' | 'result';
   /** The id of a failed move whose goal this one reaches in another way. */
   readonly replaces?: string;
+  /** Present if it is the move that it `replaces`, in other words. */
+  readonly isReworded?: true;
   /** The person's answer, if the call asks. `stop` cancels the step that asks. Default: random. */
   readonly verdict?: 'yes' | 'no' | 'never' | 'stop';
 }
@@ -71,6 +81,7 @@ export interface Call {
   readonly losers?: 'ignored' | 'aborted';
   readonly verdict?: Write['verdict'];
   readonly replaces?: Write['replaces'];
+  readonly isReworded?: true;
 }
 
 export interface Vote {

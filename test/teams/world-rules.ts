@@ -37,6 +37,13 @@ export function listFlaws(ledger: Ledger): string[] {
   ];
 }
 
+/** Describes only the missing work of a completed task. */
+export function listUnfinished(ledger: Ledger): string[] {
+  return listWrongs(ledger)
+    .filter((wrong) => wrong.kind === 'missing' && !isExcused(ledger, wrong))
+    .map(({ actor, work }) => `${actor.receipt}: ${work} is missing`);
+}
+
 function isExcused(ledger: Ledger, { kind, actor, move }: Wrong): boolean {
   // A left-over mail belongs to a failure that the program tolerates, or was wanted and has only lost its reply.
   if (move === undefined) return true;
@@ -91,6 +98,14 @@ function hasWritten(ledger: Ledger, actor: Played): boolean {
 
 function isRepeatWanted(ledger: Ledger, actor: Played, move: Move): boolean {
   if (isCall(move) && findMember(actor.agent).remembers?.includes(move.agent)) return true;
+  const isAllowed = ledger.answers.some(
+    ({ isAlways, call }) =>
+      isAlways &&
+      call &&
+      listConversation(ledger, actor).includes(call.actor) &&
+      nameCallee(call.move) === nameCallee(move),
+  );
+  if (isAllowed) return true;
   const approved = listAnswers(ledger, actor, move).filter(({ answer }) => answer === 'yes').length;
   return countEffects(ledger, actor, move) <= Math.max(1, countRequired(actor, nameCallee(move))) + approved;
 }
@@ -103,12 +118,15 @@ export function checkFaultless({ team, failure, ledger }: Outcome): string[] {
     ...[failure, ...ledger.listGiven('run').map((given) => given.failure)].flatMap((one) => one ?? []),
     ...ledger.answers.filter((one) => !isApproval(one)).map(({ step, text }) => `${step} asked: ${text}`),
     ...ledger.doubts.map(({ actor, text }) => `${actor.step} asked: ${text}`),
+    ...(ledger.hasAskedAboutRace ? ['The task asked about a race'] : []),
     ...ledger.recoveryChecks.map(() => 'A model got a recovery check'),
   ];
 }
 
 /** Judges the models that `run` has called, because only `run` reports the text of a failure. */
-export function checkNeedlessFailures({ ledger }: Outcome): string[] {
+export function checkNeedlessFailures({ ledger, team }: Outcome): string[] {
+  // A delegate whose verdict does not count reports its work as unfinished.
+  if (team.agrees) return [];
   return ledger.listGiven('run').flatMap(({ move, failure }) => {
     if (failure === undefined || !/A call of [\w ]+ did not complete/.test(failure)) return [];
     const last = [...ledger.actors.values()].findLast((one) => listHandoffChain(one)[0]?.move === move);

@@ -49,6 +49,8 @@ export class World {
   readonly ledger: Ledger;
   readonly traffic: Traffic;
   readonly board: BoardWorld;
+  /** The lead gets its second answer only after this has resolved. */
+  beforeSecondAnswer: (() => Promise<unknown>) | undefined;
   private readonly questions = new Set<string>();
   private readonly stumbles = new Map<Played, number>();
   private readonly progress = new EventEmitter();
@@ -60,8 +62,10 @@ export class World {
     private readonly client: CadreClient,
     private readonly killWorker: () => Promise<void>,
     private readonly ignoresKeys: boolean,
+    /** Present if the task is a fork. */
+    private readonly original?: World,
   ) {
-    this.ledger = new Ledger(team.script);
+    this.ledger = original?.ledger.copy() ?? new Ledger(team.script);
     this.traffic = new Traffic(team);
     this.board = new BoardWorld(team, this.ledger, killWorker);
   }
@@ -79,6 +83,7 @@ export class World {
   async answerModel(actor: Actor, request: ScriptedRequest, worker: number): Promise<ScriptedReply> {
     this.ledger.modelCalls.push(actor);
     const played = VOTERS.includes(actor.agent) ? undefined : this.ledger.meet(actor);
+    if (played && !played.parent && request.turn === 2) await this.beforeSecondAnswer?.();
     let reply = played ? this.play(played, request) : this.vote(actor);
     if (played && this.team.board) reply = await this.board.answerModel(played, request, reply);
     const status = typeof reply !== 'string' && reply.kind === 'error' ? reply.status : 200;
@@ -94,7 +99,7 @@ export class World {
   judgeRecovery(asker: Actor, failed: readonly string[]): 'yes' | 'no' {
     const { ledger } = this;
     const actor = ledger.meet(asker);
-    const verdict = failed.every((id) => isGoalReached(ledger, actor, id)) ? 'yes' : 'no';
+    const verdict = this.team.agrees || failed.every((id) => isGoalReached(ledger, actor, id)) ? 'yes' : 'no';
     ledger.recoveryChecks.push(verdict);
     return verdict;
   }
@@ -102,7 +107,7 @@ export class World {
   /** `isRecovered`: the right answer. */
   answerControl(isRecovered: boolean): 'yes' | 'no' {
     this.ledger.controls += 1;
-    return isRecovered ? 'yes' : 'no';
+    return this.team.agrees || isRecovered ? 'yes' : 'no';
   }
 
   /** Records the result of a completed task or turn. */
@@ -181,29 +186,29 @@ export class World {
   private write(report: WriteReport): WriteReply {
     const { ledger } = this;
     const actor = ledger.actors.get(report.type === 'book' ? report.owner : report.by) as Played;
-    const fault = this.findFault(actor, report);
+    const { fault, failsWith } = this.findFault(actor, report) ?? {};
     const losesReply = report.losesReply || fault === 'reply lost once';
     const hasFailed = losesReply || fault !== undefined;
-    ledger.writes.push({ actor, id: report.id, turn: actor.turns.length, hasFailed });
-    if (hasFailed && !losesReply) return { error: 'The service has refused the request' };
-    const failure = losesReply && { error: 'The reply was lost' };
+    ledger.writes.push({ actor, id: report.id, turn: actor.turns.length, hasFailed, failsWith });
+    if (hasFailed && !losesReply) return { error: 'The service has refused the request', failsWith };
+    const failure = losesReply && { error: 'The reply was lost', failsWith };
     if (report.type === 'book') {
       ledger.book({ ...report, losesReply });
       return { ...failure };
     }
-    ledger.mails.push({ ...report, losesReply });
+    ledger.mails.push({ ...report, losesReply, failsWith });
     const first = ledger.mails.findIndex(({ key }) => key === report.key);
     return { ...failure, confirmation: `mail #${this.ignoresKeys ? ledger.mails.length - 1 : first}` };
   }
 
-  private findFault(actor: Played, { id }: WriteReport): Write['fault'] {
-    const { fault } =
-      actor.script.rounds
-        .flat()
-        .filter(isWrite)
-        .find((move) => move.id === id) ?? {};
+  /** Returns the move of a request if its fault applies now. */
+  private findFault(actor: Played, { id }: WriteReport): Write | undefined {
+    const move = actor.script.rounds
+      .flat()
+      .filter(isWrite)
+      .find((one) => one.id === id);
     const isFirst = !this.ledger.writes.some((one) => one.id === id);
-    return fault === 'rejected' || isFirst ? fault : undefined;
+    return move?.fault === 'rejected' || isFirst ? move : undefined;
   }
 
   private recordRound(receiver: string, round: number, given: readonly Given[]): void {
@@ -243,7 +248,7 @@ export class World {
     if (moves.length > 0 && !isEarly)
       return {
         kind: 'answer',
-        toolCalls: moves.map(toToolCall),
+        toolCalls: moves.map((move) => toToolCall(actor, move)),
         ...(writesFindings(actor) && { text: FINDINGS }),
       };
     const ending = isEarly ? 'answers' : actor.script.ending;
@@ -289,7 +294,8 @@ export class World {
     const calls = messages.flatMap(({ toolCalls }) => toolCalls).filter(({ name }) => name !== POST_NOTE);
     for (const [place, { id, name, input }] of calls.entries()) {
       const text = messages.find(({ answers }) => answers === id)?.text ?? '';
-      this.ledger.give(receipt, `${place}`, { move: (input as { id: string }).id, called: name, text });
+      const { id: move, onlyLooks } = input as { id: string; onlyLooks?: true };
+      this.ledger.give(receipt, `${place}`, { move, called: onlyLooks ? 'look' : name, text });
     }
   }
 
@@ -354,30 +360,31 @@ export class World {
       return this.client.task(task).cancel();
     }
     const { kind, text, about, hash, options = [] } = question;
+    const send = (answer: string): Promise<void> =>
+      this.client.task(task).answer(step, answer, { hash }).catch(ignoreWithdrawn);
     // The function `race` relies on each contestant that has finished.
-    if (step === 'race-losers')
-      return this.client.task(task).answer(step, 'keep', { hash }).catch(ignoreWithdrawn);
-    if (options.includes('keep'))
-      return this.client
-        .task(task)
-        .answer(step, this.judgeWork(step, text, options), { hash })
-        .catch(ignoreWithdrawn);
+    if (step === 'race-losers') {
+      this.ledger.hasAskedAboutRace = true;
+      return send('keep');
+    }
+    if (options.includes('keep')) return send(this.judgeWork(step, text, options));
     const { input = about } = (about ?? {}) as { input?: unknown };
     const draw = Buffer.from(digest(`${this.team.seed} ${JSON.stringify(input ?? text)}`, 8)).reduce(
       (a, b) => a + b,
     );
-    // The rules of this world expect one answer per call.
     const offered = options.filter((option) => option !== 'always');
     const choices = ['yes', ...(offered.length > 0 ? offered : ['yes', 'no'])];
     const call = this.findAskedCall(step, input);
     const verdict = call && 'verdict' in call.move ? call.move.verdict : undefined;
     if (verdict === 'never') return;
     if (verdict === 'stop') return this.client.task(task).cancel({ step });
-    const answer = verdict ?? (choices[draw % choices.length] as string);
+    // A no in a fork would leave work undone that the original's records show as done.
+    const answer = this.original ? 'yes' : (verdict ?? (choices[draw % choices.length] as string));
+    const isAlways = answer === 'yes' && this.team.saysAlways === true && options.includes('always');
     const { answers, mails, writes } = this.ledger;
     const afterWrites = writes.filter(({ hasFailed }) => !hasFailed).length;
-    answers.push({ kind, step, text, about, answer, after: mails.length, afterWrites, call });
-    await this.client.task(task).answer(step, answer, { hash }).catch(ignoreWithdrawn);
+    answers.push({ kind, step, text, about, answer, isAlways, after: mails.length, afterWrites, call });
+    await send(isAlways ? 'always' : answer);
   }
 }
 
@@ -386,10 +393,12 @@ function ignoreWithdrawn(error: Error & { type?: string }): void {
   if (!['NotAsked', 'NotParked', 'TaskEnded'].includes(error.type ?? '')) throw error;
 }
 
-function toToolCall(move: Move): ScriptedToolCall {
+function toToolCall({ agent }: Played, move: Move): ScriptedToolCall {
   const { kind, id } = move;
   if (isCall(move))
     return { name: kind === 'call' ? move.agent : `transfer_to_${move.agent}`, input: { id } };
+  if (kind === 'look' && findMember(agent).looksByMail)
+    return { name: 'mail', input: { id, onlyLooks: true } };
   if (kind === 'misspell') return { name: 'mial', input: { id } };
   return { name: kind, input: { id, ...('losesReply' in move && { losesReply: true }) } };
 }
