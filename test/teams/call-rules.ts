@@ -86,7 +86,7 @@ export function checkEarlyAnswers({ ledger }: Outcome): string[] {
 function listOpenWorkReturns(ledger: Ledger, actor: Played): number[] {
   const continued = ledger.doubts.filter((doubt) => doubt.actor === actor && doubt.answer === 'continue');
   const hasSkipped = listHandoffChain(actor).some(({ receipt }) => ledger.listGiven(receipt).some(isSkipped));
-  const turn = actor.turns.findIndex(({ isAnswer, isComplete }) => isAnswer && isComplete !== false) + 1;
+  const turn = actor.turns.findIndex((one) => one.isAnswer && one.isComplete !== false) + 1;
   return [...continued.map((doubt) => doubt.turn), ...(hasSkipped ? [turn] : [])];
 }
 
