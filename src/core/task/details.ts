@@ -303,6 +303,11 @@ export function formatQuestion(id: string, question: Question): { text: string; 
   };
 }
 
+/** Returns true if {@link formatQuestion} may leave out the end of the question or of its answers. */
+export function isQuestionCut({ question, options = [] }: AskedQuestion): boolean {
+  return Math.max(question.length, options.join(' / ').length) > QUESTION_SHOWN;
+}
+
 /** Returns the possible answers as text to add to a question, or an empty text if any answer is possible. */
 export function formatChoice(options: readonly string[] = []): string {
   return options.length === 0 ? '' : ` (${oneLine(options.join(' / '), QUESTION_SHOWN)})`;

@@ -26,9 +26,10 @@ steps:
   - { id: ship, agent: echo, needs: [], approval: true, input: 1 }
   - { id: tell, agent: broken, needs: [], kind: retryable }
   - { id: where, agent: person, needs: [], instruction: Where to?, input: { answerWithin: 1 hour } }
+  - { id: why, agent: person, needs: [], instruction: "Why, ${'and why '.repeat(30)}?", input: { answerWithin: 1 hour } }
 `;
 
-const ALL = ['pay', 'ship', 'tell', 'where'];
+const ALL = ['pay', 'ship', 'tell', 'where', 'why'];
 
 async function inbox(task: string): Promise<Record<string, unknown>[]> {
   return jsonLines((await cli.run(['inbox', '--json'])).stdout).filter((item) => item['task'] === task);
@@ -50,16 +51,19 @@ test('everything that waits for a person is listed, with the command to type', a
   sane(listed);
   expect(listed.code).toBe(0);
   expect(listed.stdout).toMatch(
-    /^all {2}pay asks: Shall I pay this\? \(yes \/ not now\)\n {2}for .* · from: ada · until 2\d{3}-.* UTC\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME$/m,
+    /^all {2}pay asks: Shall I pay this\? \(yes \/ not now\)\n {2}for .* · from: ada · until 2\d{3}-.* UTC\n {2}→ npx --no-install cadre answer all pay {2}shows the whole question and its data\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME$/m,
   );
   expect(listed.stdout).toMatch(
-    /^all {2}ship asks for approval of its input .*\n {2}for .*\n {2}→ npx --no-install cadre answer all ship ANSWER/m,
+    /^all {2}ship asks for approval of its input .*\n {2}for .*\n {2}→ npx --no-install cadre answer all ship {2}shows the input\n {2}→ npx --no-install cadre answer all ship ANSWER/m,
   );
   expect(listed.stdout).toMatch(
     /^all {2}tell failed for good: no such city \(retry \/ skip \/ fail\)\n {2}for .*\n {2}→ npx --no-install cadre saga resolve all tell/m,
   );
-  expect(listed.stdout).toMatch(/^all {2}where asks: Where to\?$/m);
-  expect(listed.stdout).toMatch(/\n4 questions wait for a person in the cadre "cadre"\.\n$/);
+  expect(listed.stdout).toMatch(/^all {2}where asks: Where to\?\n {2}for .*\n {2}→ .* all where ANSWER/m);
+  expect(listed.stdout).toMatch(
+    /^all {2}why asks: Why, .*…\n {2}for .*\n {2}→ npx --no-install cadre answer all why {2}shows the whole question\n/m,
+  );
+  expect(listed.stdout).toMatch(/\n5 questions wait for a person in the cadre "cadre"\.\n$/);
   const items = await inbox('all');
   expect(new Set(items.map(({ step }) => step))).toEqual(new Set(ALL));
   expect(items.find(({ step }) => step === 'pay')).toMatchObject({
