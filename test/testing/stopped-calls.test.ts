@@ -302,6 +302,107 @@ describe('a finished loser of a race', () => {
     expect(log).toEqual(['room', 'tent', 'bus']);
   });
 
+  describe('that leaves its collection while `run` awaits another call', () => {
+    type Running = Promise<unknown>;
+    /** Starts a booking that calls `leave` when it ends. */
+    type Start = (item: string, leave: () => unknown) => Running;
+    type Pool = (start: Start, context: RunContext) => Promise<unknown>;
+    const ITEMS = ['room', 'tent'];
+    const runPool = (pool: Pool): Promise<unknown> =>
+      run((context) => pool((item, leave) => context.call(book, item).finally(leave), context), {
+        'race-losers': 'undo',
+      });
+    const fillSet = (start: Start, items = ITEMS, running = new Set<Running>()): Set<Running> => {
+      for (const item of items) {
+        const one: Running = start(item, () => running.delete(one));
+        running.add(one);
+      }
+      return running;
+    };
+    const inSet =
+      (end: (running: Set<Running>, context: RunContext, start: Start) => unknown): Pool =>
+      async (start, context) => {
+        const running = fillSet(start);
+        await Promise.race(running);
+        await settle(context);
+        await end(running, context, start);
+      };
+
+    test.each<[string, Pool]>([
+      ['nothing joins the Set', inSet(() => undefined)],
+      [
+        '`run` joins other calls',
+        inSet((_running, { call }) => Promise.all(ITEMS.map((item) => call(echo, item)))),
+      ],
+      ['`run` joins another empty list', inSet(() => Promise.all([]))],
+      ['`run` does not await the join', inSet((running) => void Promise.allSettled(running))],
+      [
+        'the Set serves another race',
+        inSet((running, { call }) => Promise.race(running.add(call(echo, '')).add(NEVER))),
+      ],
+      [
+        'nothing joins the array',
+        async (start, context) => {
+          const running: Running[] = [];
+          for (const item of ITEMS) {
+            const one: Running = start(item, () => running.splice(running.indexOf(one), 1));
+            running.push(one);
+          }
+          await Promise.race(running);
+          await settle(context);
+        },
+      ],
+      [
+        '`run` has dropped it before the join',
+        async (start, context) => {
+          const running = fillSet(start);
+          await Promise.race(running);
+          running.clear();
+          await Promise.all(running);
+          await settle(context);
+        },
+      ],
+    ])('asks if %s', async (_title, pool) => {
+      await runPool(pool);
+      expect([listQuestions().length, listUndone()]).toEqual([1, ['undo tent (completed)']]);
+    });
+
+    test.each<[string, Pool]>([
+      ['a Set', inSet((running) => Promise.all(running))],
+      ['a copy of a Set', inSet((running) => Promise.allSettled(Array.from(running)))],
+      [
+        'a Set that it races until the last member ends',
+        inSet((running, _context, start) => Promise.race(fillSet(start, ['bus'], running))),
+      ],
+      [
+        'a filtered array',
+        async (start, context) => {
+          let running: Running[] = [];
+          for (const item of ITEMS) {
+            const one: Running = start(item, () => (running = running.filter((other) => other !== one)));
+            running.push(one);
+          }
+          await Promise.race(running);
+          await settle(context);
+          await Promise.all(running);
+        },
+      ],
+      [
+        'an object',
+        async (start, context) => {
+          const running: Record<string, Running> = {};
+          for (const item of ITEMS) running[item] = start(item, () => Reflect.deleteProperty(running, item));
+          await Promise.race(Object.values(running));
+          await settle(context);
+          await Promise.all(Object.values(running));
+        },
+      ],
+    ])('stays without a question if `run` joins the rest of %s', async (_title, pool) => {
+      await runPool(pool);
+      expect([listQuestions(), listUndone()]).toEqual([[], []]);
+    });
+  });
+
   describe('whose result a handler has received', () => {
     const wrap = async (call: Promise<string>): Promise<object> => ({ item: await call });
     const wrapped: Use = (winner, loser) => Promise.any([wrap(winner), wrap(loser)]);

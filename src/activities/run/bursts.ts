@@ -6,13 +6,21 @@ import { nextTick } from 'node:process';
 import { setImmediate } from 'node:timers';
 import { promiseHooks } from 'node:v8';
 import { isRecord } from '../../core/values/json';
+import { Pools } from './pools';
 import { PromiseFlow, type RaceEntry } from './promise-flow';
 import { type UnrecordedRead, watchUnrecordedReads } from './unrecorded-reads';
 
 const RACES = ['race', 'any'] as const;
 const JOINS = ['all', 'allSettled'] as const;
+const COLLECTION_READS: readonly (readonly [owner: object, name: PropertyKey])[] = [
+  [Set.prototype, Symbol.iterator],
+  [Set.prototype, 'values'],
+  [Map.prototype, 'keys'],
+  [Map.prototype, 'values'],
+  [Object, 'values'],
+];
 
-type Method<Result> = (this: unknown, argument: unknown) => Result;
+type Method<Result> = (this: unknown, argument: unknown, ...rest: unknown[]) => Result;
 
 export class Bursts {
   /** True during a burst. Code that runs at other times has awaited something else. */
@@ -32,6 +40,7 @@ export class Bursts {
   private readonly passing = new WeakMap<Promise<unknown>, Promise<unknown>>();
   private readonly entries: RaceEntry[] = [];
   private readonly flow = new PromiseFlow();
+  private readonly pools = new Pools();
   private readonly rejected = new Map<Promise<unknown>, unknown>();
   /** Promises that were not derived from another one. */
   private readonly roots = new WeakSet<Promise<unknown>>();
@@ -69,7 +78,7 @@ export class Bursts {
         const restores = [
           ...this.watchRaces(made),
           ...this.watchJoins(made),
-          ...this.watchDeletions(),
+          ...this.watchCollections(),
           this.watchCatches(),
           this.watchTimerSignals(),
         ];
@@ -98,7 +107,8 @@ export class Bursts {
   /** Returns the promises that lead to the loser of a race, and to none of `goals`. See {@link PromiseFlow}. */
   findRaced(goals: readonly Promise<unknown>[], open: readonly Promise<unknown>[]): Set<Promise<unknown>> {
     const lost = this.entries.filter(({ reporter }) => this.reportsLoss(reporter));
-    return this.flow.findRaced(lost, goals, new Set(open.filter((promise) => this.derived.has(promise))));
+    const awaited = new Set(open.filter((promise) => this.derived.has(promise)));
+    return this.flow.findRaced(lost, goals, awaited, this.pools);
   }
 
   /** Returns true if the function may have received `value` in a way that {@link hasOnlyLost} cannot see. */
@@ -129,9 +139,13 @@ export class Bursts {
         else this.derived.set(parent, [promise]);
       },
       before: (promise) => void (reacting = promise),
-      after: () => void (reacting = undefined),
+      after: () => {
+        reacting = undefined;
+        this.pools.noteHandlerEnded();
+      },
       settled: (promise) => {
         this.flow.noteSettled(promise, reacting);
+        this.pools.noteSettled(promise);
         if (promise === reacting && this.roots.has(promise)) this.relays.add(promise);
         if (reacting !== undefined && this.races.has(promise)) this.winners.add(reacting);
       },
@@ -142,13 +156,14 @@ export class Bursts {
   private watchRaces(made: readonly Promise<unknown>[]): (() => void)[] {
     return RACES.map((name) =>
       wrapMethod<Promise<unknown>>(Promise, name, (original, given) => {
-        const contestants = [...(given as Iterable<unknown>)];
+        const { members: contestants, collection } = this.pools.readMembers(given as Iterable<unknown>);
         const before = made.length;
         const race = original(contestants);
         const reporters = made.slice(before).filter((promise) => promise !== race);
         this.races.add(race);
         this.flow.noteRace(race, reporters);
-        for (const contestant of contestants) this.addEntry(contestant, given);
+        for (const contestant of contestants) this.addEntry(contestant);
+        this.pools.noteRace(collection, contestants, race);
         const result = race.finally(() => {
           for (const promise of reporters) this.decided.add(promise);
         });
@@ -159,36 +174,44 @@ export class Bursts {
   }
 
   /** Call this right after the race has subscribed to `contestant`. */
-  private addEntry(contestant: unknown, given: unknown): void {
+  private addEntry(contestant: unknown): void {
     if (!(contestant instanceof Promise)) return;
     const reporter = this.derived.get(contestant)?.at(-1);
-    const list = Array.isArray(given) ? given : undefined;
-    if (reporter !== undefined) this.entries.push({ contestant, reporter, list });
+    if (reporter !== undefined) this.entries.push({ contestant, reporter });
   }
 
   private watchJoins(made: readonly Promise<unknown>[]): (() => void)[] {
     return JOINS.map((name) =>
       wrapMethod<Promise<unknown>>(Promise, name, (original, given) => {
-        const members = [...(given as Iterable<unknown>)];
+        const { members, collection } = this.pools.readMembers(given as Iterable<unknown>);
         const before = made.length;
         const join = original(members);
         const reporters = made.slice(before).filter((promise) => promise !== join);
         this.flow.noteJoin(join, reporters);
+        this.pools.noteJoin(collection, join);
         for (const promise of reporters) this.passing.set(promise, join);
         return join;
       }),
     );
   }
 
-  /** A pool deletes its finished calls from a Set or a Map. */
-  private watchDeletions(): (() => void)[] {
-    return [Set.prototype, Map.prototype].map((prototype) =>
-      wrapMethod(prototype, 'delete', (original, key, collection) => {
-        this.flow.noteDeleted(key);
-        if (collection instanceof Map) this.flow.noteDeleted(Map.prototype.get.call(collection, key));
-        return original(key);
+  /** A pool may pass a copy of its collection to a race or a join. */
+  private watchCollections(): (() => void)[] {
+    const { pools } = this;
+    const restores = COLLECTION_READS.map(([owner, name]) =>
+      wrapMethod(owner, name, (original, argument, receiver) => {
+        pools.noteRead(owner === Object ? argument : receiver);
+        return original(argument);
       }),
     );
+    // `filter` is frequent, so it stays as it is until the function has had a race.
+    if (this.entries.length === 0) return restores;
+    const restoreFilter = wrapMethod<unknown[]>(Array.prototype, 'filter', (original, test, array) => {
+      const rest = original(test);
+      pools.noteFiltered(array as object, rest);
+      return rest;
+    });
+    return [...restores, restoreFilter];
   }
 
   /** `finally` counts as a receiver, because a pool uses it to note that a wanted call is done. */
@@ -222,15 +245,15 @@ export class Bursts {
   }
 }
 
-/** Wraps a method with one parameter until the returned function is called. No other code runs during a burst. */
+/** Wraps a method until the returned function is called. The wrapper sees only its first argument. No other code runs during a burst. */
 function wrapMethod<Result>(
   owner: object,
-  name: string,
+  name: PropertyKey,
   wrapper: (original: Method<Result>, argument: unknown, receiver: unknown) => Result,
 ): () => void {
   const original = Reflect.get(owner, name) as Method<Result>;
-  Reflect.set(owner, name, function (this: unknown, argument: unknown) {
-    return wrapper(original.bind(this), argument, this);
+  Reflect.set(owner, name, function (this: unknown, argument: unknown, ...rest: unknown[]) {
+    return wrapper((first) => original.call(this, first, ...rest), argument, this);
   });
   return () => void Reflect.set(owner, name, original);
 }

@@ -2,6 +2,8 @@
  * Tracks which promises lead to which, so that a call can be traced through `then` and async functions to a race.
  * It follows control flow, and cannot see what a handler does with a value. So its results are only doubts.
  */
+import type { Pools } from './pools';
+
 type AnyPromise = Promise<unknown>;
 
 /** One contestant in one race. */
@@ -9,8 +11,6 @@ export interface RaceEntry {
   readonly contestant: AnyPromise;
   /** The promise that reports the contestant's result to the race. */
   readonly reporter: AnyPromise;
-  /** The argument of the race, if it is an array that contains the contestant. */
-  readonly list: readonly unknown[] | undefined;
 }
 
 export class PromiseFlow {
@@ -20,8 +20,6 @@ export class PromiseFlow {
   private readonly reporters = new WeakMap<AnyPromise, readonly AnyPromise[]>();
   /** Pending promises without a parent, such as those of running async functions. */
   private readonly pendingRoots = new WeakSet<AnyPromise>();
-  /** Promises that code has deleted from a Set or a Map. */
-  private readonly deleted = new WeakSet<AnyPromise>();
 
   noteCreated(promise: AnyPromise, parent: AnyPromise | undefined, handler: AnyPromise | undefined): void {
     if (parent === undefined) this.pendingRoots.add(promise);
@@ -45,36 +43,28 @@ export class PromiseFlow {
     for (const reporter of reporters) this.addCause(join, reporter);
   }
 
-  noteDeleted(value: unknown): void {
-    if (value instanceof Promise) this.deleted.add(value);
-  }
-
   /**
    * Returns the promises that lead to a contestant of `lost`, and to none of `goals`. `open`: the promises of the calls
-   * that have no result yet.
+   * that have no result yet. `pools`: a contestant has not lost if a goal has waited for the rest of its pool.
    */
   findRaced(
     lost: readonly RaceEntry[],
     goals: readonly AnyPromise[],
     open: ReadonlySet<AnyPromise>,
+    pools: Pools,
   ): Set<AnyPromise> {
-    const contestants = lost.filter((entry) => !this.hasLeftPool(entry)).map(({ contestant }) => contestant);
-    if (contestants.length === 0) return new Set();
+    if (lost.length === 0) return new Set();
     const used = collect(goals, (promise) => this.causes.get(promise) ?? []);
     const isUnused = (promise: AnyPromise): boolean => !used.has(promise);
     const traceBack = (starts: readonly AnyPromise[]): Set<AnyPromise> =>
       collect(starts.filter(isUnused), (promise) =>
         [...(this.causes.get(promise) ?? []), ...(this.reporters.get(promise) ?? [])].filter(isUnused),
       );
+    const contestants = lost.map(({ contestant }) => contestant).filter((one) => !pools.isJoined(one, used));
     const raced = traceBack(contestants);
     // The hooks do not report what a running async function awaits, so it may be any open call.
     const hasRunningLoser = [...raced].some((one) => this.pendingRoots.has(one) && !open.has(one));
     return hasRunningLoser ? traceBack([...contestants, ...open]) : raced;
-  }
-
-  /** A pool races only to wait for a free slot. It removes each finished call from its collection. */
-  private hasLeftPool({ contestant, list }: RaceEntry): boolean {
-    return this.deleted.has(contestant) || list?.includes(contestant) === false;
   }
 
   private addCause(promise: AnyPromise, cause: AnyPromise | undefined): void {
