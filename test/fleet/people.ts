@@ -230,6 +230,9 @@ export class People {
     const own = step.replace(/^section\./, '');
     // A late undo ends automatically after the fault.
     if (question.kind === 'parked' && question.options.join() === 'release') return;
+    // The service refuses requests after an undo, so the first undo has covered a frozen attempt that returns later.
+    if (question.kind === 'parked' && question.text.includes('The step returned after its undo'))
+      return this.repeat(() => task.resolve(step, 'skip', 'asked the service').catch(ignore('NotParked')));
     if (question.kind === 'parked') {
       if (!question.text.includes('It is unknown whether the effect') || question.undoing)
         throw new Error(`${step} is parked: ${JSON.stringify(question)}`);

@@ -16,6 +16,7 @@ import { Learning, NO_KNOWLEDGE } from '../crdt/learning';
 import { refuseCall } from '../delegation/agent-calls';
 import { refuseVotersCall, refuseVotersQuestion } from '../election/role-limits';
 import { logQuestion } from '../questions/log-question';
+import { guardRepeatedUndo } from '../saga/guard-repeated-undo';
 import type { PartWriter } from '../streams/part-writer';
 import { StepAnswers } from '../questions/step-answers';
 import { observedCall } from '../telemetry/observe-calls';
@@ -112,6 +113,7 @@ export function makeAttemptContext(
     log: scope.log,
   };
   const context = withSignal(fields, () => basis.controller.signal);
+  guardRepeatedUndo(context, envelope, attempt);
   return attachAttemptState(context, {
     scope,
     learning,

@@ -31,6 +31,8 @@ export interface Envelope extends TaskScope {
   readonly early?: true;
   /** @internal Present for a repeated undo, which has its own root: the idempotency key of the action that it undoes. */
   readonly action?: string;
+  /** @internal Present with `action` if a person has allowed the undo to use its new idempotency key. */
+  readonly allowsNewKey?: true;
 }
 
 /** Returns true if an activity's first argument is an envelope that this build can read. */

@@ -176,6 +176,8 @@ export interface TaskState extends TaskScope, SaveState {
   readonly takenBack?: true;
   /** @internal Present with `takenBack` if only one action is undone, for the second time: its idempotency key. */
   readonly repeatsUndoOf?: string;
+  /** @internal Present with `repeatsUndoOf` if a person has allowed that undo to use its new idempotency key. */
+  readonly allowsNewKey?: true;
   /** Number of times that a step got new idempotency keys after an undo, by step id. */
   readonly reruns?: Readonly<Record<string, number>>;
   /** Present if the task continues a row of a batch. */

@@ -1,6 +1,7 @@
 /**
  * The second undo of a step whose attempt has returned after the first one. The task may have ended by then, so the
  * undo is a separate task, `ID.undo-again-N`. It runs like the undo of a completed task, with one entry on its stack.
+ * It has a new idempotency key, which it may use only after a person's `retry`. See `activities/saga/guard-repeated-undo.ts`.
  */
 import { type StepState, type TaskState, assignmentOf } from '../event-log/state';
 import type { Stored } from '../values/stored';

@@ -1,5 +1,6 @@
 /** Changes of a task's state when an event of a compensation occurs. */
 import { callersOf } from '../../delegation/call-tree';
+import type { FailureInfo, FailureType } from '../../errors/failures';
 import {
   type Compensation,
   type StackEntry,
@@ -102,8 +103,14 @@ function resolved(
   const undo = state.compensations?.find((one) => one.step === step && one.kind === 'failed');
   if (undo?.kind !== 'failed') return state;
   if (how !== 'retry') return withPhaseOfQuestions(settled(state, { ...undo, kind: 'skipped', note }));
-  const counted = resolvedOnceMore(state, undoStep(step), put, event.inBulk);
+  const counted = resolvedOnceMore(withNewKeyAllowed(state, undo.failure), undoStep(step), put, event.inBulk);
   return withPhaseOfQuestions(undoing(counted, { ...compensationOf(state, undo), kind: 'retry' }));
+}
+
+/** Lets a repeated undo use its new key, if a person's `retry` answers that question and not another failure. */
+function withNewKeyAllowed(state: TaskState, { type }: FailureInfo): TaskState {
+  const hasAsked = state.repeatsUndoOf !== undefined && type === ('OutcomeUnknown' satisfies FailureType);
+  return hasAsked ? { ...state, allowsNewKey: true } : state;
 }
 
 function released(state: TaskState): TaskState {
