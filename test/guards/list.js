@@ -246,6 +246,33 @@ const MONEY = [
     test: { file: 'test/models/rules/final-check.test.ts', title: 'a task with %s: it %s' },
   },
   {
+    title: 'a repeated undo asks before it uses its key',
+    file: 'src/activities/attempt/attempt-context.ts',
+    text: 'guardRepeatedUndo(context, envelope, attempt);',
+    replacement: '',
+    test: {
+      file: 'test/workflows/saga/repeated-undo.system.test.ts',
+      title: 'a late reply causes no second refund, but asks a person, if the compensation refunds %s',
+    },
+  },
+  {
+    title: 'only the answer to its question allows a new key',
+    file: 'src/core/event-log/fold/compensations.ts',
+    text: " && type === ('OutcomeUnknown' satisfies FailureType)",
+    replacement: '',
+    test: {
+      file: 'test/workflows/saga/repeated-undo.system.test.ts',
+      title: 'a failure of the second undo waits in the inbox, and the deletion of its task covers it',
+    },
+  },
+  {
+    title: 'race: only an awaited join makes a pool',
+    file: 'src/activities/run/pools.ts',
+    text: 'join !== undefined && used.has(join)',
+    replacement: 'join !== undefined',
+    test: { file: 'test/testing/stopped-calls.test.ts', title: 'asks if %s' },
+  },
+  {
     title: 'race: an inner winner that loses is undone',
     file: 'src/activities/run/bursts.ts',
     text: 'this.reportsLoss(next) ? undefined : this.passing.get(next)',
