@@ -15,7 +15,7 @@ export interface ReplacedWrite {
   readonly key?: string;
   /** Present if its result has reported a failure. `hasReadKey`: its key protects a second try. */
   readonly reported?: { readonly hasReadKey?: true };
-  /** Present if its reply was lost. */
+  /** Present if its reply was lost, or if it was stopped while it ran. */
   readonly unanswered?: UnansweredWrite;
   /** Present if a person has let it run after an unanswered write. */
   readonly followsYes?: true;

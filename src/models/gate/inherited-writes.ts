@@ -1,14 +1,16 @@
 /** Converts the writes of other steps and turns for the gate: from their records, and into the calls of a history. */
+import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { CallOutcome } from '../../core/delegation/call-outcome';
 import { classifyCall, findEffectOutcome } from '../../core/delegation/classify-call';
 import { isToolAgentName } from '../../core/naming/tool-agent';
-import type { ReplacedWrite } from '../../core/thread/replaced-write';
-import { assertNever, valueAt } from '../../core/values/json';
+import type { LostCall, ReplacedWrite } from '../../core/thread/replaced-write';
+import { assertNever, parseJson, valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import type { CallEntry, CallJournal } from '../../storage/calls/call-journal';
 import type { BegunTool } from '../../storage/transcript/entries';
 import type { ToolRecord } from '../tools/tool-types';
 import type { EarlierCall } from './types';
-import { identifyStepCall, identifyTool, identifyToolCall, makeToolCallKey } from './writes';
+import { identifyStepCall, identifyTool, identifyToolCall, makeToolCallKey, showInput } from './writes';
 
 /** A call of a tool without `compensate`, as the journal of the step `action` has it. */
 interface JournalWrite {
@@ -18,9 +20,12 @@ interface JournalWrite {
   readonly use: BegunTool;
   /** Undefined if the call was interrupted. */
   readonly record: ToolRecord | undefined;
+  /** Present if the call was stopped while its tool ran, and counts as unanswered. */
+  readonly interrupted?: Partial<LostCall> | undefined;
 }
 
-export function describeToolWrite({ agent, action, name, use, record }: JournalWrite): ReplacedWrite {
+export function describeToolWrite(write: JournalWrite): ReplacedWrite {
+  const { agent, action, name, use, record, interrupted } = write;
   const recorded = classifyCall(record && { result: record });
   const names = {
     identity: identifyToolCall(agent, use.id),
@@ -30,6 +35,8 @@ export function describeToolWrite({ agent, action, name, use, record }: JournalW
   if (findEffectOutcome(recorded) === 'completed')
     return { ...names, outcome: 'completed', result: pickResult(record) };
   const key = use.key ?? makeToolCallKey(action, use.id);
+  // No record shows whether the tool has read its key, so an equal call asks.
+  if (interrupted) return { ...names, outcome: 'unknown', key, unanswered: { name, ...interrupted } };
   // The key does not protect the effects of `once`, which belong to one step.
   const isProtected = recorded.kind === 'failed' && !recorded.hasUsedOnce;
   if (isProtected && recorded.isReported)
@@ -38,6 +45,22 @@ export function describeToolWrite({ agent, action, name, use, record }: JournalW
   const hasReadKey = recorded.hasUsedOnce ? undefined : recorded.hasReadKey;
   const unanswered = { name, ...record?.lostCall, ...omitUndefined({ hasReadKey }) };
   return { ...names, outcome: 'unknown', key, unanswered };
+}
+
+/** Describes a call without a record. Its input is in the model's answer. */
+export async function describeInterrupted(
+  journal: CallJournal,
+  { place = '' }: CallEntry,
+  isTolerated: boolean,
+): Promise<Partial<LostCall>> {
+  const at = place.lastIndexOf('/');
+  const answer = journal.entryAt(place.slice(0, at));
+  const result = answer && ((await journal.recall(answer.call))?.result as LanguageModelV3GenerateResult);
+  const call = result?.content.filter((part) => part.type === 'tool-call')[Number(place.slice(at + 1))];
+  return {
+    ...(call && { shownInput: showInput(parseJson(call.input, call.input)) }),
+    ...(isTolerated && { isTolerated }),
+  };
 }
 
 /** Describes the step of a tool with `compensate`, or of an agent in code. */

@@ -1,16 +1,25 @@
 /** Lists the writes that a new turn must not repeat: those of the turns that it replaces, and unanswered ones. */
-import { type TaskEffect, listEffects } from '../../../client/task/effects';
+import type { AnyAgent } from '../../../activities/define-agent';
+import { type TaskEffect, type ToolEffect, listEffects } from '../../../client/task/effects';
 import { compareOrder, describeOrder, formatPlace } from '../../../core/delegation/earlier-work';
 import { isLostReply } from '../../../core/errors/lost-reply';
 import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
 import type { Step } from '../../../core/task/plan';
 import type { EndedTurn } from '../../../core/thread/records';
 import type { ReplacedWrite } from '../../../core/thread/replaced-write';
-import { assertNever, jsonBytes } from '../../../core/values/json';
+import { assertNever, jsonBytes, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { describeStepWrite, describeToolWrite, markSettled } from '../../../models/gate/inherited-writes';
+import { readChecked } from '../../../models/checked-agent';
+import {
+  describeInterrupted,
+  describeStepWrite,
+  describeToolWrite,
+  markSettled,
+} from '../../../models/gate/inherited-writes';
 import { hashInput, showInput } from '../../../models/gate/writes';
 import type { ToolRecord } from '../../../models/tools/tool-types';
+import { FILE_TOOLS } from '../../../models/workspace/file-tools';
+import { SHELL_TOOL } from '../../../models/workspace/options';
 import { load } from '../../../storage/stored-values';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readTurnState } from '../client/turn-effects';
@@ -46,7 +55,7 @@ export async function listReplacedWrites(
   });
 }
 
-/** Returns the writes of an ended turn whose replies were lost, unless an equal call or a person has settled them. */
+/** Returns the writes of an ended turn that were interrupted or lost their replies, unless an equal call or a person has settled them. */
 export async function listUnansweredWrites(
   state: TaskState,
   dependencies: TurnDependencies,
@@ -77,12 +86,7 @@ async function describeWrite(
   effect: TaskEffect,
   { artifacts, agents }: TurnDependencies,
 ): Promise<ReplacedWrite | undefined> {
-  if (effect.kind === 'tool') {
-    const { agent, target, journal, entry } = effect;
-    if (target !== 'outside' || entry.use === undefined) return undefined;
-    const record = (await journal.recall(entry.call))?.result as ToolRecord | undefined;
-    return describeToolWrite({ agent, action: journal.action, name: entry.name, use: entry.use, record });
-  }
+  if (effect.kind === 'tool') return describeTool(effect, agents.get(effect.agent));
   const step = planStep(state, effect.step) as Step;
   if (step.call?.place === undefined || agents.get(effect.agent)?.effect === 'read') return undefined;
   const now = stepState(state, step.id);
@@ -90,9 +94,29 @@ async function describeWrite(
   const output = now.kind === 'completed' ? await load(artifacts, now.output) : undefined;
   const callee = step.agent ?? effect.agent;
   const write = describeStepWrite(callee, input, output, judgeOutcome(state, effect));
-  if (now.kind !== 'failed' || effect.undo !== 'none' || !isLostReply(now.failure)) return write;
+  // A step that was stopped at a question is neither `cancelled` nor `scheduled`.
+  const wasRunning = now.kind === 'cancelled' || now.kind === 'scheduled';
+  const isUnanswered = now.kind === 'failed' ? isLostReply(now.failure) : wasRunning;
+  if (!isUnanswered || effect.undo !== 'none') return write;
   const lost = { name: callee, shownInput: showInput(input), hash: hashInput(input) };
   return { ...write, unanswered: { ...lost, ...omitUndefined({ isTolerated: step.call.returnsFailure }) } };
+}
+
+async function describeTool(
+  { agent, name, outcome, target, journal, entry }: ToolEffect,
+  caller: AnyAgent | undefined,
+): Promise<ReplacedWrite | undefined> {
+  if (target !== 'outside' || entry.use === undefined) return undefined;
+  const record = (await journal.recall(entry.call))?.result as ToolRecord | undefined;
+  const write = { agent, action: journal.action, name, use: entry.use, record };
+  if (outcome !== 'interrupted') return describeToolWrite(write);
+  // Only a record would show these facts, so they come from the agent's definition.
+  const { space, definition } = readChecked(caller ?? {}) ?? {};
+  if (space && (name === SHELL_TOOL || Object.hasOwn(FILE_TOOLS, name))) return describeToolWrite(write);
+  const isTolerated = ['tools', 'rights'].some(
+    (option) => valueAt(definition, [option, name, 'onFailure']) === 'return',
+  );
+  return describeToolWrite({ ...write, interrupted: await describeInterrupted(journal, entry, isTolerated) });
 }
 
 function judgeOutcome(state: TaskState, { outcome, undo }: TaskEffect): ReplacedWrite['outcome'] {
