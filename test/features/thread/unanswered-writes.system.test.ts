@@ -100,3 +100,46 @@ test.each(['approved other', 'asking', 'approved-coder', 'asking-coder'])(
     expect([await countQuestions([[move], 'stop'], [['other']]), bank.payments.size]).toEqual([[1, 0], 1]);
   },
 );
+
+describe('a turn that asks about an unanswered write', () => {
+  const lost: Turn = [['ownKeyless:lost']];
+
+  test.each<[string, Turn]>([
+    ['is stopped', [['ownKeyless:lost'], 'stop']],
+    ['gets a no', [['ownKeyless:lost'], 'no']],
+    ['gets a no to a delegate', [['clerk'], 'no']],
+    ['gets a no to a tool with `compensate`', [['undoable'], 'no']],
+    ['gets a no after Regenerate', [['ownKeyless:lost'], 'regenerate', 'no']],
+  ])('and %s passes it on', async (_title, second) => {
+    expect([await countQuestions(lost, second, lost), bank.payments.size]).toEqual([[0, 1, 1], 1]);
+  });
+
+  test('passes it on with its key', async () => {
+    const asked = await countQuestions(
+      [['own:lost']],
+      [['other'], 'no'],
+      [['other'], 'stop'],
+      [['own:lost']],
+    );
+    expect([asked, bank.requests.length, bank.payments.size]).toEqual([[0, 1, 1, 0], 2, 1]);
+  });
+
+  test.each(['other', 'clerk', 'undoable'])('ends the doubt with a yes to %s', async (move) => {
+    expect(await countQuestions(lost, [[move], 'yes'], [['other']])).toEqual([0, 1, 0]);
+  });
+
+  test('ends the doubt if an equal call completes', async () => {
+    const second: Turn = [['other', 'own:lost'], 'no'];
+    expect(await countQuestions([['own:lost']], second, [['other']])).toEqual([0, 1, 0]);
+  });
+
+  test('holds up only an equal call after a no to it and a yes to another write', async () => {
+    const second: Turn = [['ownKeyless:lost', 'other'], 'no', 'yes'];
+    const asked = await chat(lost, second, [['other', 'ownKeyless:lost']]);
+    expect(asked[2]).toMatchObject([{ about: { value: { tool: 'ownKeyless' } } }]);
+  });
+
+  test('passes it on for one turn only', async () => {
+    expect(await countQuestions(lost, [['other'], 'no'], [[]], [['other']])).toEqual([0, 1, 0, 0]);
+  });
+});

@@ -86,7 +86,7 @@ export async function endTurn(
   const transcript = new Transcript(artifacts, start.key);
   const [shown, unanswered, appended] = await Promise.all([
     storeShownParts(records, report),
-    listUnansweredWrites(task, dependencies).catch(ignoreLostRecords),
+    listUnansweredWrites(start, task, dependencies).catch(ignoreLostRecords),
     appendExchange(
       artifacts,
       start.key,
@@ -111,7 +111,7 @@ export async function endTurn(
     const notes = new ConversationNotes(artifacts, start.key, before);
     await notes.addEnded(task, keepsWork(report.outcome));
     // The user has not written since the turn before a notice.
-    const unansweredWrites = [...((notice && before.unansweredWrites) ?? []), ...unanswered];
+    const unansweredWrites = [...new Set([...((notice && before.unansweredWrites) ?? []), ...unanswered])];
     const state = {
       ...nextState(turn, before, history, task, report),
       ...omitUndefined({ conversationNotes: notes.toField() }),

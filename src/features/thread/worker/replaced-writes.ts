@@ -5,7 +5,7 @@ import { compareOrder, describeOrder, formatPlace } from '../../../core/delegati
 import { isLostReply } from '../../../core/errors/lost-reply';
 import { type TaskState, planStep, stepState } from '../../../core/event-log/state';
 import type { Step } from '../../../core/task/plan';
-import type { EndedTurn } from '../../../core/thread/records';
+import type { EndedTurn, StartedTurn } from '../../../core/thread/records';
 import type { ReplacedWrite } from '../../../core/thread/replaced-write';
 import { assertNever, jsonBytes, valueAt } from '../../../core/values/json';
 import { omitUndefined } from '../../../core/values/omit-undefined';
@@ -24,6 +24,7 @@ import { load } from '../../../storage/stored-values';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { readTurnState } from '../client/turn-effects';
 import type { TurnDependencies } from './dependencies';
+import { listOpenDoubts } from './open-doubts';
 
 const READS_AT_ONCE = 8;
 const RESULT_MAXIMUM_BYTES = 16 * 1024;
@@ -55,18 +56,26 @@ export async function listReplacedWrites(
   });
 }
 
-/** Returns the writes of an ended turn that were interrupted or lost their replies, unless an equal call or a person has settled them. */
+/**
+ * Returns the writes of an ended turn that were interrupted or lost their replies, unless an equal call or a person has
+ * settled them. They follow the earlier ones about which the turn has asked without a yes.
+ */
 export async function listUnansweredWrites(
+  start: StartedTurn,
   state: TaskState,
   dependencies: TurnDependencies,
 ): Promise<ReplacedWrite[]> {
+  const doubts = await listOpenDoubts(start, state, dependencies.artifacts);
   // A step with a failed write has a report, so a clean turn costs no reads.
   const isClean = Object.values(state.steps).every(
     (step) => step.kind === 'completed' && !step.report && !step.dismissed,
   );
-  if (isClean && !state.failures?.length) return [];
+  if (isClean && !state.failures?.length && doubts.length === 0) return [];
   const writes = markSettled(await readWrites(state, dependencies));
-  return writes.filter(({ unanswered }) => unanswered && !unanswered.isWaived).slice(-UNANSWERED_MAXIMUM);
+  const isOpen = ({ identity }: ReplacedWrite): boolean =>
+    !writes.some((write) => write.identity === identity && write.outcome === 'completed');
+  const own = writes.filter(({ unanswered }) => unanswered && !unanswered.isWaived);
+  return [...doubts.filter(isOpen), ...own].slice(-UNANSWERED_MAXIMUM);
 }
 
 async function readWrites(state: TaskState, dependencies: TurnDependencies): Promise<ReplacedWrite[]> {
