@@ -4,15 +4,18 @@
  *
  * 1. A copy has no usage, because the original has paid for the call.
  * 2. A copy has no allowance from the answer `always`.
- * 3. A result is copied before its entry, and the last entry is marked. So the next attempt completes an interrupted copy.
+ * 3. A copy has no yes after a lost reply if a later unanswered write is left out, because that yes would settle it.
+ * 4. A result is copied before its entry, and the last entry is marked. So the next attempt completes an interrupted copy.
  */
 import type { AgentContext } from '../../activities/agent-context';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { memoryRecordName } from '../../core/crdt/facts';
 import { omitUndefined } from '../../core/values/omit-undefined';
-import { type CallEntry, CallJournal } from '../../storage/calls/call-journal';
+import { type CallEntry, CallJournal, isWrite } from '../../storage/calls/call-journal';
 import { openCallStore } from '../../storage/calls/call-places';
+import { readOutcome } from '../../storage/calls/read-writes';
 import type { BegunTool, TranscriptChange } from '../../storage/transcript/entries';
+import { decodeCall } from '../../storage/transcript/stored-call';
 import { mapConcurrently } from '../../util/map-concurrently';
 import { identifyOwn } from '../loop/conversation-id';
 import { selectEntries } from './select-entries';
@@ -47,10 +50,37 @@ export async function copyConversation(agent: string, given: unknown, context: A
       await journal.record(entry.call, { result: record.result, try: record.try });
     else await journal.markUnpaid(entry, 'neverBegun');
   });
+  const forgetsYes = await dropsUnanswered(original, entries);
   for (const entry of entries) {
     context.signal.throwIfAborted();
-    await journal.begin(copyEntry(entry, entry === entries.at(-1)));
+    await journal.begin(copyEntry(forgetsYes ? omitYes(entry) : entry, entry === entries.at(-1)));
   }
+}
+
+/** Returns true if the entries lack an unanswered or interrupted write of the original. */
+async function dropsUnanswered(original: CallJournal, entries: readonly CallEntry[]): Promise<boolean> {
+  const copied = new Set(entries);
+  const dropped = original.begun.filter((entry) => !copied.has(entry));
+  const logged = dropped.flatMap(({ transcript }) => transcript?.calls ?? []).map(decodeCall);
+  const ofTools = await mapConcurrently(dropped.filter(isWrite), COPIES_AT_ONCE, (entry) =>
+    readOutcome(original, entry),
+  );
+  return [...logged.map(({ outcome }) => outcome), ...ofTools].some(
+    ({ kind }) => kind === 'unanswered' || kind === 'interrupted',
+  );
+}
+
+function omitYes({ transcript, use, ...entry }: CallEntry): CallEntry {
+  const calls = transcript?.calls?.map(({ followsYes: _followsYes, ...call }) => call);
+  return {
+    ...entry,
+    ...(transcript && { transcript: { ...transcript, ...omitUndefined({ calls }) } }),
+    ...(use && { use: omitUnanswered(use) }),
+  };
+}
+
+function omitUnanswered({ unanswered: _unanswered, ...use }: BegunTool): BegunTool {
+  return use;
 }
 
 /** Leaves out the entry's times, its reservation, its totals and its owner. */
