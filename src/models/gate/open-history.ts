@@ -1,6 +1,7 @@
 import { turnOfTask } from '../../core/thread/turn-of-task';
 import type { ReplacedWrite } from '../../core/thread/replaced-write';
 import { TurnRecords } from '../../storage/thread/thread-store';
+import { readForkedUnanswered } from '../fork/unanswered-writes';
 import type { PartSetup } from '../part-setup';
 import type { AgentTools } from '../tools/agent-tools';
 import { CallHistory } from './call-history';
@@ -16,7 +17,11 @@ export async function openHistory<Input, Output>(
   const { agent, context, transcript, tools } = setup;
   const { delegates, definition } = agent;
   const replacedWrites = rights.hasWrites
-    ? [...(await readTurnWrites(setup)), ...(await readEarlierWork(context, tools.attempt))]
+    ? [
+        ...(await readForkedUnanswered(context, tools.attempt, rights)),
+        ...(await readTurnWrites(setup)),
+        ...(await readEarlierWork(context, tools.attempt)),
+      ]
     : [];
   return new CallHistory(tools, {
     transcript,
