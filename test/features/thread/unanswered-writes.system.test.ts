@@ -1,9 +1,11 @@
 // A chat's next turns after a write whose outcome is unknown. The bank's first reply to `slow` never arrives.
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { z } from 'zod';
-import { type ToolContext, defineAgent, defineTeam } from '../../../src';
+import { type Sandbox, type ToolContext, defineAgent, defineTeam } from '../../../src';
+import { justBash } from '../../../src/models/workspace/sandboxes/just-bash';
 import { bank, bankTools, useBank } from '../../models/gate/bank';
-import { makeAgent, useMoves } from '../../models/rules/travel';
+import { type Move, makeAgent, useMoves } from '../../models/rules/travel';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
 const model = useMoves();
@@ -37,7 +39,12 @@ const agents = [
   defineAgent({ ...code, name: 'asking-coder', act: askFirst }),
   { agent: defineAgent({ ...code, name: 'approved-coder', act: () => 'paid' }), approval: true },
 ];
-const lead = makeAgent('lead', { tools, agents });
+const sandbox: Sandbox = async (options) => {
+  const session = await justBash(options);
+  session.run = ({ signal }) => (onHang(), once(signal, 'abort').then(() => 1));
+  return session;
+};
+const lead = makeAgent('lead', { tools, agents, workspace: { sandbox } });
 
 let cadre: ServerCadre;
 beforeAll(async () => {
@@ -46,7 +53,7 @@ beforeAll(async () => {
 afterAll(() => cadre.close());
 
 /** The moves of a turn, and the user's replies to its questions. The user also stops a write that hangs. */
-type Turn = readonly [moves: string[], ...replies: ('yes' | 'no' | 'stop' | 'regenerate')[]];
+type Turn = readonly [moves: Move[], ...replies: ('yes' | 'no' | 'stop' | 'regenerate')[]];
 
 /** Returns the questions of each turn. A question without a reply gets a no. */
 async function chat(...turns: Turn[]): Promise<object[][]> {
@@ -87,6 +94,11 @@ describe('after a stop during a write', () => {
     ['slowOptional', 'slowOptional:Oslo'],
   ])('of %s, a call of %s asks', async (first, second) => {
     expect([await countQuestions([[first]], [[second]]), bank.payments.size]).toEqual([[0, 1], 1]);
+  });
+
+  test('to the workspace, another tool runs', async () => {
+    const command: Move = { kind: 'answer', toolCalls: [{ name: 'bash', input: { command: 'ls' } }] };
+    expect(await countQuestions([[command]], [['other']])).toEqual([0, 0]);
   });
 
   test('that is tolerated, another tool runs', async () => {
