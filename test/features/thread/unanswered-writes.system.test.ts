@@ -155,3 +155,16 @@ describe('a turn that asks about an unanswered write', () => {
     expect(await countQuestions(lost, [['other'], 'no'], [[]], [['other']])).toEqual([0, 1, 0, 0]);
   });
 });
+
+describe.each([
+  ['a thrown refusal', 'own:refused'],
+  ['a reported failure', 'own:down'],
+])('after %s', (_title, move) => {
+  test('an equal call in the next turn gets a new key, so that no service replays the refusal', async () => {
+    expect([await countQuestions([[move]], [[move]]), new Set(bank.requests).size]).toEqual([[0, 0], 2]);
+  });
+
+  test('Regenerate runs another input', async () => {
+    expect(await countQuestions([[move]], [['own:Oslo'], 'regenerate'])).toEqual([0, 0]);
+  });
+});
