@@ -44,7 +44,7 @@ const sandbox: Sandbox = async (options) => {
   session.run = ({ signal }) => (onHang(), once(signal, 'abort').then(() => 1));
   return session;
 };
-const lead = makeAgent('lead', { tools, agents, workspace: { sandbox } });
+const lead = makeAgent('lead', { tools, agents, workspace: { sandbox, network: true } });
 
 let cadre: ServerCadre;
 beforeAll(async () => {
