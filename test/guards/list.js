@@ -273,6 +273,43 @@ const MONEY = [
     test: { file: 'test/testing/stopped-calls.test.ts', title: 'asks if %s' },
   },
   {
+    title: 'doubt: a stopped write holds up the next turn',
+    file: 'src/models/gate/inherited-writes.ts',
+    text: 'if (interrupted) return',
+    replacement: 'if (false) return',
+    test: {
+      file: 'test/features/thread/unanswered-writes.system.test.ts',
+      title: 'an equal call asks, shows that write, and keeps its key after a yes',
+    },
+  },
+  {
+    title: 'doubt: a turn that gets no yes passes it on',
+    file: 'src/features/thread/worker/open-doubts.ts',
+    text: 'inherited.length === 0',
+    replacement: 'true',
+    test: { file: 'test/features/thread/unanswered-writes.system.test.ts', title: 'and %s passes it on' },
+  },
+  {
+    title: 'doubt: a fork of a fork keeps it',
+    file: 'src/models/fork/unanswered-writes.ts',
+    text: 'of restarted)',
+    replacement: 'of restarted.slice(0, 0))',
+    test: {
+      file: 'test/client/event-log/fork-unanswered.system.test.ts',
+      title: 'a fork of a fork still asks',
+    },
+  },
+  {
+    title: 'doubt: a copied yes does not settle it',
+    file: 'src/models/fork/copy-conversation.ts',
+    text: 'forgetsYes ? ',
+    replacement: 'false ? ',
+    test: {
+      file: 'test/client/event-log/fork-unanswered.system.test.ts',
+      title: 'a copied yes does not settle a later lost reply',
+    },
+  },
+  {
     title: 'race: an inner winner that loses is undone',
     file: 'src/activities/run/bursts.ts',
     text: 'this.reportsLoss(next) ? undefined : this.passing.get(next)',

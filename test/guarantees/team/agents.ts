@@ -53,7 +53,10 @@ function writer(
     readonly agents?: readonly { readonly agent: AnyAgent; readonly allowWritesAfterUntrusted: true }[];
     readonly instructions?: string;
   } = {},
-  tool: Pick<ModelTool<Pick<StepInput, 'cell' | 'id'>>, 'approval' | 'compensate'> = {},
+  tool: Pick<
+    ModelTool<Pick<StepInput, 'cell' | 'id'>>,
+    'approval' | 'compensate' | 'allowWritesAfterUntrusted'
+  > = {},
 ): AnyAgent {
   return modelAgent({
     name,
@@ -165,7 +168,10 @@ export const agents: readonly AnyAgent[] = [
   writer(
     'reserver',
     {},
-    { compensate: async (undo, context) => void (await send(undo.input, 'undo', context)) },
+    {
+      allowWritesAfterUntrusted: true,
+      compensate: async (undo, context) => void (await send(undo.input, 'undo', context)),
+    },
   ),
   // Each process has other instructions, so each restart is a deployment.
   writer('released', { instructions: `Look it up, then answer. Release ${randomUUID()}` }),
