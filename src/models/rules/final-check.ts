@@ -5,7 +5,7 @@
  *    conflict markers. A write that the answer has only as text is open too.
  * 2. Unfinished work fails the step. In a chat turn, or if a model has called the agent, the step only reports it.
  * 3. If the records do not decide, the step waits for a person. `open-writes.ts` and `judge-work.ts` have the rules.
- *    That also holds if `calls` or `check` would fail the step while an open write may have happened.
+ *    It also waits if `calls` or `check` would fail the step while an open write may have happened.
  * 4. A handoff passes open work on to the next model agent. After a handoff to code, this agent checks it.
  */
 import { isModelAgent } from '../../activities/definition/model-agent-mark';

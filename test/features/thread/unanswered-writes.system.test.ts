@@ -23,7 +23,7 @@ async function payAndHang(
 }
 
 const common = { description: 'Pays', input: z.object({ to: z.string() }), trusted: true };
-const askFirst = (_: unknown, { ask }: Pick<ToolContext, 'ask'>): Promise<string> =>
+const askFirst = (_: unknown, { ask }: Pick<ToolContext, 'ask'>): Promise<unknown> =>
   ask({ name: 'sure', question: 'Sure?' });
 const tools = {
   ...bankTools,
