@@ -116,7 +116,7 @@ async function plant(client: CadreClient, word: string): Promise<TaskHandle> {
     {
       step: `${word}-step-b`,
       lastFailure: `${word}-message: ${word}-cause`,
-      source: expect.stringMatching(/encryption\.test\.ts:\d+$/) as string,
+      source: expect.stringMatching(/encryption\.system\.test\.ts:\d+$/) as string,
     },
   ]);
   expect(await client.lockHolder(`${word}-lock`)).toMatchObject({ holder: { workflowId: task.id } });
