@@ -11,12 +11,20 @@ const asked = { type: 'QuestionAsked', message: expect.stringContaining(QUESTION
 beforeEach(() => void (refunds.length = 0));
 
 test.each([
-  ['a plain tool', {}],
-  ['a tool that can be undone', { compensate: () => undefined }],
-  ['a tool whose own rule would not ask', { approval: () => false }],
-])('after an untrusted result, %s asks, and runs only after yes', async (_name, refund) => {
+  ['a plain tool', {}, QUESTION],
+  [
+    'a tool that can be undone',
+    { compensate: () => undefined },
+    QUESTION.replace(/If refund changes .*? it\. /, ''),
+  ],
+  [
+    'a tool whose own rule would not ask',
+    { approval: () => false },
+    QUESTION.replace(/ The answer "always".*/, ''),
+  ],
+])('after an untrusted result, %s asks, and runs only after yes', async (_name, refund, question) => {
   const config = defineTeam(partsOf(makeSupport({ refund })));
-  await expect(callTask('complaint', {}, { config })).rejects.toThrow(QUESTION);
+  await expect(callTask('complaint', {}, { config })).rejects.toThrow(`asks "${question}":`);
   expect(await callTask('complaint', {}, { config, answers: { '2.approval': 'no' } })).toContain('refused');
   expect(refunds).toEqual([]);
   expect(await callTask('complaint', {}, { config, answers: { '2.approval': 'yes' } })).toContain('refunded');

@@ -37,7 +37,10 @@ test('a leader reports a higher term and a sleep in clear text, also after the S
   await slow.result();
 
   const { term } = await team.sleeps(cadre, far);
-  expect(await team.readStepTerm(cadre, 'after')).toBe(term);
+  // The checks that follow a wake outlast the short idle time here, so they can begin further terms.
+  const stepTerm = await team.readStepTerm(cadre, 'after');
+  expect(stepTerm).toBeGreaterThanOrEqual(term);
+  expect(stepTerm).toBeLessThanOrEqual((await team.sleeps(cadre)).term);
   const refused = (await team.terms(cadre)).find(({ reason }) => reason?.includes('higher term'));
   expect(refused).toMatchObject({ how: 'failed', reason: `A task has seen the higher term ${far}` });
   expect(refused?.term).toBeGreaterThanOrEqual(low);
