@@ -10,6 +10,8 @@ const MARK = ' REWORDED ';
 
 /** Cadre quotes these words of the AI SDK, so they are not its own. */
 const OF_SDK = 'Error message: ';
+/** This file has only the error texts of AI SDK 6, which must never change. The released cassettes contain them. */
+const FILE_OF_SDK = /step-messages\.js$/;
 
 const reword = (text) => (text === OF_SDK ? text : text.replace(SENTENCE, MARK));
 
@@ -24,7 +26,8 @@ function visit(node) {
 
 const compile = Module.prototype._compile;
 Module.prototype._compile = function (source, path, ...rest) {
-  if (!REWORDED.test(path) || path.includes('node_modules')) return compile.call(this, source, path, ...rest);
+  if (!REWORDED.test(path) || FILE_OF_SDK.test(path) || path.includes('node_modules'))
+    return compile.call(this, source, path, ...rest);
   const program = parseSync(source, { syntax: 'ecmascript', target: 'es2022' });
   visit(program);
   return compile.call(this, printSync(program, { jsc: { target: 'es2022' } }).code, path, ...rest);
