@@ -1,5 +1,6 @@
 /** Types of the context's functions for agents of other frameworks. `src/models/frameworks` implements them. */
 import type { EmbeddingModelV3, LanguageModelV3 } from '@ai-sdk/provider';
+import type { PortableModel } from './portable-model';
 
 /** The fields that models of AI SDK 7 have in common, in any of its releases. */
 interface ModelV4 {
@@ -43,9 +44,9 @@ export interface ModelAccess<ToolContext> {
    * Your framework must continue a turn that Anthropic pauses. It gets OpenAI's commentary and final answer as two texts,
    * each with its `phase`. An answer lacks `response.headers` if it comes from a record, or is streamed inside a tool.
    */
-  readonly model: (model?: LanguageModelOption) => LanguageModelV3;
+  readonly model: (model?: LanguageModelOption) => PortableModel<LanguageModelV3>;
   /** Returns an embedding model for `embed` and `embedMany` of the AI SDK. Its calls work like those of `model`. */
-  readonly embeddingModel: (model: EmbeddingModelOption) => EmbeddingModelV3;
+  readonly embeddingModel: (model: EmbeddingModelOption) => PortableModel<EmbeddingModelV3>;
   /**
    * Returns a function that calls `run` and records its result or error, so that a retry does not call it again.
    * A call is identified by `name` and its input. Input and result must be JSON. `ApplicationFailure`, Cadre

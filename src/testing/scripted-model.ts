@@ -10,6 +10,7 @@ import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } fro
 import { setTimeout as wait } from 'node:timers/promises';
 import { buffer } from 'node:stream/consumers';
 import type { LanguageModelV3 } from '@ai-sdk/provider';
+import type { PortableModel } from '../activities/portable-model';
 import { inputInvalid } from '../core/errors/failures';
 import { assertNever, isRecord } from '../core/values/json';
 import { type RecoveryControl, findControl } from '../models/rules/recovery-controls';
@@ -179,13 +180,13 @@ export class ScriptedModel {
     model: string,
     script: Script,
     options: Pick<ScriptedModelOptions, 'recovery' | 'controls'> = {},
-  ): LanguageModelV3 {
+  ): PortableModel<LanguageModelV3> {
     return imitateModel(model, async () => {
       const started = await ScriptedModel.start(script, { ...options, strict: true });
       started.keepsCalls = false;
       started.server.unref().on('connection', (socket) => socket.unref());
       return started.url;
-    });
+    }) as PortableModel<LanguageModelV3>;
   }
 
   /** Base URL for all APIs. It ends with `/v1`. */

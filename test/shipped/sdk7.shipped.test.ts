@@ -142,6 +142,12 @@ describe('the installed package', () => {
     expect(await compile('--jsx', 'react-jsx', 'page.tsx', 'typed-chat.mts', 'typed-chat-6.mts')).toBe('');
   });
 
+  test("Cadre's models compile with versions 6 and 7", async () => {
+    const source = readFileSync(join(__dirname, 'sdk7', 'both-models.mts'), 'utf8');
+    project.folder.write('both-models-6.mts', source.replace("from 'ai'", "from 'ai6'"));
+    expect(await compile('both-models.mts', 'both-models-6.mts')).toBe('');
+  });
+
   test('the compiler names a misspelt option', async () => {
     project.folder.write(
       'typos.mts',

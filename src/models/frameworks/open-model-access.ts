@@ -1,3 +1,5 @@
+import type { EmbeddingModelV3, LanguageModelV3 } from '@ai-sdk/provider';
+import type { PortableModel } from '../../activities/portable-model';
 import type { ContextModels, ModelScope } from '../../activities/attempt/attempt-models';
 import { readAttemptState } from '../../activities/attempt/attempt-state';
 import { ToolRun } from '../tools/tool-run';
@@ -12,8 +14,9 @@ export function openModelAccess(scope: ModelScope): ContextModels {
   const tools = new ToolRun(scope.context, readAttemptState(scope.context));
   tools.onEnd = (error) => calls.noteFailure(error);
   return {
-    model: (model) => frameworkModel(model, scope, calls),
-    embeddingModel: (model) => frameworkEmbeddingModel(model, scope, calls),
+    model: (model) => frameworkModel(model, scope, calls) as PortableModel<LanguageModelV3>,
+    embeddingModel: (model) =>
+      frameworkEmbeddingModel(model, scope, calls) as PortableModel<EmbeddingModelV3>,
     tool: (name, run, options = {}) => frameworkTool(name, run, options, tools, calls),
   };
 }

@@ -1,6 +1,7 @@
 /** The types of the messages that a page gets. */
 import type { InferUIMessageChunk, UIMessage } from 'ai';
 import type { Notice } from '../../../core/thread/job';
+import type { Writable } from '../../../core/values/writable';
 
 export interface ChatMetadata {
   /**
@@ -31,22 +32,17 @@ export interface ChatMetadata {
 
 type SdkMessage = UIMessage<ChatMetadata, { file: { name: string; mediaType: string } }>;
 
-/** Adds the optional fields of AI SDK 7. Without them, its `isToolUIPart` drops the states that have an approval. */
-type PortablePart<Part> = Part extends { state: `approval-${string}` | `output-${string}` }
-  ? {
-      [Key in keyof Part]: Key extends 'approval'
-        ? Part[Key] & { requestReason?: string; isAutomatic?: boolean }
-        : Part[Key];
-    }
-  : Part;
+/** AI SDK 6 lacks these kinds of parts and the fields of a step's start, and a page never gets them. */
+type OnlyOfVersion7 = { type: 'custom' | 'reasoning-file' | 'steering-message' | 'step-start' };
+type PortablePart = Writable<Exclude<SdkMessage['parts'][number], OnlyOfVersion7>> | { type: 'step-start' };
 
 /**
  * A message for `useChat` of AI SDK 6 or 7. Answers have metadata. To type your tools, data parts and metadata, pass
  * your own `UIMessage` type to `chatHandler` instead.
  */
 export type ChatMessage = Omit<SdkMessage, 'parts'> & {
-  // AI SDK 6 infers the type of `onData` from the original `push`.
-  parts: PortablePart<SdkMessage['parts'][number]>[] & Pick<SdkMessage['parts'], 'push'>;
+  // AI SDK 7 infers the type of `onData` from the original `push`.
+  parts: PortablePart[] & Pick<SdkMessage['parts'], 'push'>;
 };
 
 export type ChatChunk = InferUIMessageChunk<SdkMessage>;
