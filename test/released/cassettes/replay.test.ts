@@ -7,6 +7,7 @@ import * as client from 'cadre/client';
 import * as testing from 'cadre/testing';
 import * as source from '../../../src';
 import * as sourceTesting from '../../../src/testing';
+import { SOAK } from '../../support/size';
 import { replayScenario } from './play-scenario';
 import { RELEASES, listScenarios } from './scenarios';
 
@@ -16,6 +17,8 @@ type Scenario = ReturnType<typeof listScenarios>[number];
 const RECORD_AGAIN = /^0\.1\.0: (last call|output with tools, compatible)/;
 /** Scenarios that start a server or a process. They are not replayed after their upgrade. */
 const SLOW = /^(chat|voters|planner on a server|delegate that is replaced|MCP)/;
+/** The releases whose cassettes are also replayed after their upgrade. */
+const REPLAYED_AGAIN: readonly string[] = SOAK ? RELEASES : ['0.1.0', 'b54783c7'];
 /** The position of 0.8.0, whose cassettes are the first that need no upgrade. */
 const FIRST_EXACT = RELEASES.indexOf('8f14125f');
 
@@ -48,7 +51,8 @@ describe.each(RELEASES.slice(0, FIRST_EXACT))('a cassette of %s', (release) => {
   test.each(scenarios)('upgrades: $title', async (scenario) => {
     const upgraded = await replay(scenario, cassettes[scenario.title], 'upgrade');
     expect(upgraded.misses).toEqual([]);
-    if (!SLOW.test(scenario.title)) expect(await replay(scenario, upgraded.text)).toEqual(upgraded);
+    if (REPLAYED_AGAIN.includes(release) && !SLOW.test(scenario.title))
+      expect(await replay(scenario, upgraded.text)).toEqual(upgraded);
   });
 });
 
