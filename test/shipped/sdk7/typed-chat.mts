@@ -27,6 +27,7 @@ for (const part of plain.messages.flatMap(({ parts }) => parts)) {
   if (isTextUIPart(part)) part.text satisfies string;
   if (isFileUIPart(part)) part.url satisfies string;
 }
+plain.messages.flatMap(({ parts }) => parts.filter(isToolUIPart)).map(({ state }) => state satisfies string);
 export const callbacks: ChatInit<ChatMessage> = {
   onToolCall: ({ toolCall }) => void (toolCall.toolName satisfies string),
 };

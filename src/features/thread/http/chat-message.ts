@@ -1,7 +1,6 @@
 /** The types of the messages that a page gets. */
 import type { InferUIMessageChunk, UIMessage } from 'ai';
 import type { Notice } from '../../../core/thread/job';
-import type { Writable } from '../../../core/values/writable';
 
 export interface ChatMetadata {
   /**
@@ -34,7 +33,23 @@ type SdkMessage = UIMessage<ChatMetadata, { file: { name: string; mediaType: str
 
 /** AI SDK 6 lacks these kinds of parts and the fields of a step's start, and a page never gets them. */
 type OnlyOfVersion7 = { type: 'custom' | 'reasoning-file' | 'steering-message' | 'step-start' };
-type PortablePart = Writable<Exclude<SdkMessage['parts'][number], OnlyOfVersion7>> | { type: 'step-start' };
+type PortablePart =
+  OfBothVersions<Exclude<SdkMessage['parts'][number], OnlyOfVersion7>> | { type: 'step-start' };
+
+/** The two versions declare JSON differently, and their type guards need a part that includes those of both. */
+type OfBothVersions<Part> = {
+  [Key in keyof Part]: Key extends `${string}Metadata`
+    ? // oxlint-disable-next-line typescript/no-explicit-any -- see above.
+      Record<string, any>
+    : Key extends 'approval'
+      ? ApprovalOfBoth<Part[Key]>
+      : Part[Key];
+};
+
+/** With these fields of version 7, `isToolUIPart` of version 6 would drop the states that have an approval. */
+type ApprovalOfBoth<Approval> = Approval extends object
+  ? Omit<Approval, 'isAutomatic' | 'requestReason'>
+  : Approval;
 
 /**
  * A message for `useChat` of AI SDK 6 or 7. Answers have metadata. To type your tools, data parts and metadata, pass
