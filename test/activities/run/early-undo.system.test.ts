@@ -87,6 +87,8 @@ async function repair(customer: Customer, task: TaskHandle<unknown>, step: strin
 /** Releases the writes that wait for the late undo of `step`. */
 async function release(task: TaskHandle<unknown>, step: string): Promise<void> {
   await logged(task, 'compensationLate');
+  // The log can be ahead of the workflow, which answers a query only when it has caught up.
+  await temporal(task).query('state');
   await task.resolve(step, 'release', 'It cannot overwrite them');
 }
 

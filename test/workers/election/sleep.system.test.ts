@@ -206,11 +206,22 @@ describe('a program that asks for the leader', () => {
     const { workflowService } = temporal;
     const update = workflowService.updateWorkflowExecution.bind(workflowService);
     let first = Infinity;
+    // An open decision keeps the next leader from stepping down too. It starts outside the deadline of the request.
+    const refused = Promise.withResolvers<void>();
+    const awake = refused.promise.then(async () => {
+      team.hold('planner', 'crossing-awake');
+      await team.task(cadre, 'crossing-awake');
+      await team.waits('planner', 'crossing-awake');
+    });
     jest.spyOn(workflowService, 'updateWorkflowExecution').mockImplementationOnce(async (request) => {
       ({ term: first } = await team.sleeps(cadre, term));
-      return update(request);
+      const response = await update(request);
+      refused.resolve();
+      await awake;
+      return response;
     });
     expect((await leader.resign()).term).toBeGreaterThan(first);
+    team.release('planner', 'crossing-awake');
   });
 
   test('gets the report of the sleep if it may not start a workflow', async () => {

@@ -120,6 +120,9 @@ async function waitForSecondUndo(task: string): Promise<string | undefined> {
     if (undo?.kind === 'failed') type = undo.failure.type;
     return undo?.kind === 'failed' || undo?.kind === 'undone';
   });
+  // The log can be ahead of the workflow, which answers a query only when it has caught up.
+  if (type !== undefined)
+    await cadre.client.temporal.workflow.getHandle(`${task}.undo-again-1`).query('state');
   return type;
 }
 
