@@ -215,10 +215,12 @@ describe('a program that asks for the leader', () => {
     });
     jest.spyOn(workflowService, 'updateWorkflowExecution').mockImplementationOnce(async (request) => {
       ({ term: first } = await team.sleeps(cadre, term));
-      const response = await update(request);
-      refused.resolve();
-      await awake;
-      return response;
+      try {
+        return await update(request);
+      } finally {
+        refused.resolve();
+        await awake;
+      }
     });
     expect((await leader.resign()).term).toBeGreaterThan(first);
     team.release('planner', 'crossing-awake');
