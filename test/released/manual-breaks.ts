@@ -15,7 +15,22 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
   { check: 'runs', at: 'docs/guides/five-patterns.md:413: $ npx jest', changelog: 'Jest needs a line in' },
   {
     check: 'runs',
-    at: 'docs/guides/trust.md:90: $ npx tsx review.mts',
+    at: 'docs/guides/trust.md:87: $ npx tsx review.mts',
     changelog: 'The text of a question about a tool',
+  },
+  {
+    check: 'runs',
+    at: 'docs/guides/choosing.md:81: $ cadre run ask --way delegation',
+    changelog: 'The output of a model agent is trusted',
+  },
+  {
+    check: 'runs',
+    at: 'docs/guides/required-work.md:57: $ cadre run holiday --id sold-out',
+    changelog: 'Warnings, `WorkIncomplete` and `cadre doctor` advise',
+  },
+  {
+    check: 'runs',
+    at: 'docs/guides/tools.md:72: $ cadre run trip --city Rome',
+    changelog: 'The check makes up to three more short model calls',
   },
 ];
