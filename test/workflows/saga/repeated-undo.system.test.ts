@@ -190,6 +190,7 @@ test('a failure of the second undo waits in the inbox, and the deletion of its t
   await again.resolve('hotel', 'retry');
   // The retry of another failure does not allow a new key.
   await until(async () => JSON.stringify(await listWaits()).includes('OutcomeUnknown'));
+  expect(await waitForSecondUndo(task.id)).toBe('OutcomeUnknown');
   expect(room.isBooked).toBe(true);
   await again.resolve('hotel', 'retry');
   await again.result();
