@@ -7,6 +7,8 @@ import { type TaskState, planStep, stepState } from '../../../core/event-log/sta
 import { ANSWER_STEP } from '../../../core/thread/turn';
 import { readScope } from '../../../core/task/task-scope';
 import { cellOf } from '../../../format/field';
+import { opensFor } from '../../../storage/thread/thread-tenants';
+import { openTenants } from '../../thread/client/thread-access';
 import type { ChatAccess } from '../../thread/http/chat-access';
 import { type ChatHandler, createChatHandler } from '../../thread/http/chat-handler';
 import { Refusal } from '../../thread/http/refusal';
@@ -34,7 +36,8 @@ export class Chats {
     this.handle = createChatHandler(
       {
         client: () => client,
-        authorize: (_request, { chatId, body = {} }) => grantAccess(chatId, body, user || CHAT_OWNER),
+        authorize: (_request, { chatId, body = {} }) =>
+          this.checkTenant(grantAccess(chatId, body, user || CHAT_OWNER)),
         files: { route: CHAT_ROUTE },
         messageMetadata: ({ agent, usage, cost, unseen }) => ({
           agent,
@@ -47,6 +50,18 @@ export class Chats {
         onError: () => undefined,
       },
       describeError,
+    );
+  }
+
+  /** The handler would refuse another tenant without a reason, because its readers are usually users. */
+  private async checkTenant(access: ChatAccess): Promise<ChatAccess> {
+    const { thread, tenant } = access;
+    if (tenant === undefined) return access;
+    const tenants = await openTenants(this.client, new TeamThreads(this.client).keyOf(thread)).read();
+    if (opensFor(tenants, tenant)) return access;
+    throw new Refusal(
+      403,
+      `This chat belongs to the tenant "${tenants.join('", "')}", but the field Tenant has "${tenant}". Change the field back, or start a new chat.`,
     );
   }
 

@@ -167,6 +167,38 @@ test('an error of the handler itself reaches the developer', async () => {
     await page.getByRole('heading', { name: 'call refund lamp' }).waitFor();
   });
 
+  test('a draft keeps its context through Back and a reload, and the refund runs for it', async () => {
+    const page = await visit('/chat');
+    await page.getByLabel('Context').fill('{ "user": "ada" }');
+    await say(page, 'Hi');
+    await page.getByText('Echo: Hi').waitFor();
+    await page.getByLabel('Context').fill('{ "user": 12345678901234567891 }');
+    await page.getByText('would become 12345678901234567000').waitFor();
+    await page.getByLabel('Context').fill('{ "user": "bob" }');
+    await page.getByLabel('Message', { exact: true }).fill('call refund lamp');
+    await page.getByRole('link', { name: 'Threads' }).click();
+    await page.goBack();
+    // Another tab types its own context.
+    await page.evaluate(`localStorage.setItem('cadre.context.${cadre.client.cadre}', '{ "user": "cleo" }')`);
+    await page.reload();
+    await press(page, 'Send');
+    await press(page, 'Approve');
+    await page.getByText('Result: refunded lamp').waitFor();
+    expect(bank).toEqual(['refund lamp {"user":"bob"}']);
+  });
+
+  test('a new answer sends the exact text, which the page shows with visible characters', async () => {
+    const page = await visit('/chat');
+    await say(page, '\u001b[31mred\u202e');
+    await page.getByText('Echo: [U+001B][31mred[U+202E]').waitFor();
+    await page.reload();
+    const sent = page.waitForRequest((request) => request.url().endsWith('/api/chat'));
+    await press(page, 'Answer again');
+    expect((await sent).postDataJSON()).toMatchObject({
+      messages: [{ parts: [{ text: '\u001b[31mred\u202e' }] }],
+    });
+  });
+
   test('a button that has moved under the pointer takes no click, and a double click counts once', async () => {
     for (const item of ['lamp', 'desk', 'sofa']) {
       const steps = [{ id: 'pay', agent: 'pricer', instruction: '', input: { item }, approval: {} }];

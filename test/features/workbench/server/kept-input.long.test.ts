@@ -1,6 +1,7 @@
 // Drafts, filters and the connection survive Back, a reload and a restart of the server.
 import type { Page } from 'playwright-core';
 import { servePage } from '../../../../src/features/workbench/server/serve-page';
+import { png } from '../../../models/file-names/samples';
 import { browserTest, useBrowser } from '../../../support/browser';
 import { until } from '../../../support/cli';
 import { api, cadre, gates, press, say, server } from './chat-stage';
@@ -117,4 +118,113 @@ browserTest('an open chat reports a lost server and a new token, and takes the p
   } finally {
     await second.close();
   }
+});
+
+const PICTURE = { name: 'desk.png', mimeType: 'image/png', buffer: png(100) };
+
+/** Sends a message whose request, or with `arrives` only its response, is lost in a reload. */
+async function sendIntoReload(page: Page, text: string, arrives = false): Promise<void> {
+  const held = Promise.withResolvers<void>();
+  await page.route(
+    '**/api/chat',
+    async (route) => {
+      if (arrives) await route.fetch();
+      held.resolve();
+    },
+    { times: 1 },
+  );
+  await say(page, text);
+  await held.promise;
+  await page.getByText('Sending…').waitFor();
+  await page.reload();
+}
+
+browserTest('a message that has not reached the server survives a reload, and is sent once', async () => {
+  const page = await visit('/chat');
+  await page.getByLabel('Context').fill('{ "user": "ada" }');
+  await sendIntoReload(page, 'First');
+  await page.getByText('Not sent', { exact: true }).waitFor();
+  await page.getByLabel('Context').fill('{ "user": "bob" }');
+  await press(page, 'Send again');
+  await page.getByText('Echo: First').waitFor();
+  await sendIntoReload(page, 'Second', true);
+  await page.getByText('Echo: Second').waitFor();
+  expect(await page.getByText('Not sent').count()).toBe(0);
+  await page.getByRole('button', { name: 'Edit' }).last().click();
+  await sendIntoReload(page, 'Third');
+  await page.getByText('Edit not sent').waitFor();
+  await press(page, 'Return to the field');
+  await press(page, 'Send');
+  await page.getByText('Echo: Third').waitFor();
+  await page.getByRole('button', { name: 'Answer again' }).waitFor();
+  const { messages } = await api.chatHistory({ id: readTaskId(page) });
+  expect(messages.filter(({ role }) => role === 'user')).toMatchObject([
+    { parts: [{ text: 'First' }], metadata: { context: { user: 'ada' } } },
+    { parts: [{ text: 'Third' }], metadata: { context: { user: 'bob' } } },
+  ]);
+});
+
+browserTest(
+  'an edit keeps its stored picture through a reload, and a lost file holds the message',
+  async () => {
+    const page = await visit('/chat');
+    await page.locator('[type=file]').setInputFiles(PICTURE);
+    await page.getByLabel('Remove desk.png').waitFor();
+    await page.reload();
+    await page.getByText('Attach again or remove: desk.png').waitFor();
+    expect(await page.getByRole('button', { name: 'Send' }).isDisabled()).toBe(true);
+    await page.locator('[type=file]').setInputFiles(PICTURE);
+    await say(page, 'Look');
+    await page.getByRole('button', { name: 'Answer again' }).waitFor();
+    await press(page, 'Edit');
+    await page.reload();
+    await say(page, 'Look again');
+    await page.getByText('Echo: Look again').waitFor();
+    await page.getByRole('button', { name: 'Answer again' }).waitFor();
+    const { messages } = await api.chatHistory({ id: readTaskId(page) });
+    expect(messages[0]?.parts).toMatchObject([
+      { type: 'file', filename: 'desk.png' },
+      { text: 'Look again' },
+    ]);
+  },
+);
+
+browserTest('a changed tenant is refused with its cause, and the message returns to the field', async () => {
+  const page = await open(server.link().replace('/#', '/chat#'), { expected: /status of 403/ });
+  await page.getByLabel('Tenant').fill('acme');
+  await say(page, 'Hi');
+  await page.getByRole('button', { name: 'Answer again' }).waitFor();
+  await page.getByLabel('Tenant').fill('globex');
+  await say(page, 'Bye');
+  await page.getByText('belongs to the tenant "acme", but the field Tenant has "globex"').waitFor();
+  expect(await page.getByLabel('Message', { exact: true }).inputValue()).toBe('Bye');
+});
+
+browserTest('a form refuses a number that would change, and drops an error that is corrected', async () => {
+  const page = await open(server.link().replace('/#', '/new/ship#'), { expected: /status of 400/ });
+  await page.getByLabel('floor').fill('12345678901234567891');
+  await page.getByLabel('size').fill('{ "kilos": 1e999 }');
+  await page.getByText('12345678901234567891 would become 12345678901234567000').waitFor();
+  await page.getByText('To start, complete or correct: floor, size').waitFor();
+  await page.getByLabel('floor').fill('1.50');
+  await page.getByLabel('size').fill('{ "kilos": "two" }');
+  await press(page, 'Start');
+  await page.locator('label .problem').waitFor();
+  await page.getByLabel('zip').fill('12345');
+  expect(await page.locator('label .problem').count()).toBe(1);
+  await page.getByLabel('size').fill('{ "kilos": 2 }');
+  expect(await page.locator('.problem, .failure').count()).toBe(0);
+});
+
+browserTest('a comma in a value starts no field in a list', async () => {
+  const task = await cadre.client.start('order', { remark: 'Broken, amount is wrong', amount: 3 });
+  const page = await visit('/');
+  const row = page.locator('.task-row', { hasText: task.id });
+  expect(await row.locator('.pairs').innerText()).toBe('remark Broken, amount is wrong, amount 3');
+  await row.click();
+  await page.locator('.title .pairs > span').first().waitFor();
+  expect(await page.locator('.pairs > span').allInnerTexts()).toEqual([
+    'remark Broken, amount is wrong',
+    'amount 3',
+  ]);
 });

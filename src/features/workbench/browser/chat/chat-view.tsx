@@ -12,6 +12,7 @@ import { Conversation } from './conversation';
 import { EarlierChats } from './earlier-chats';
 import { type OpenChat, openChat } from './open-chat';
 import { CONTEXT_EXAMPLE, parseContext } from './parse-context';
+import { useChatScope } from './use-chat-scope';
 
 const AGENTS_INTERVAL = 3000;
 const AGENT_KEY = 'cadre.agent';
@@ -68,25 +69,16 @@ interface WorkbenchProps {
 }
 
 function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
-  const [contextKey, tenantKey] = [`cadre.context.${team}`, `cadre.tenant.${team}`];
   const undoKey = `cadre.undo.${team}`;
   const [open, setOpen] = useState<OpenChat>();
   const [error, setError] = useState<PageError>();
   const [, setChanges] = useState(0);
-  const [typed, setTyped] = useState(localStorage.getItem(contextKey) ?? '');
-  const [tenant, setTenant] = useState(localStorage.getItem(tenantKey) ?? '');
+  const [scope, setScope] = useChatScope(team, id, open?.chat);
+  const { context: typed = '', tenant = '' } = scope ?? {};
   const [undo, setUndo] = useState(localStorage.getItem(undoKey) === 'true');
   const isWide = useIsWide();
   useEffect(() => {
-    const show = (opened: OpenChat): void => {
-      const last = opened.chat.messages.findLast(({ role }) => role === 'user');
-      if (last !== undefined) {
-        setTyped(JSON.stringify(last.metadata?.context, null, 2) ?? '');
-        setTenant(last.metadata?.tenant ?? '');
-      }
-      setOpen(opened);
-    };
-    openChat(id, () => setChanges((count) => count + 1)).then(show, setError);
+    openChat(id, () => setChanges((count) => count + 1)).then(setOpen, setError);
   }, [id]);
   const { context, problem } = parseContext(typed);
   const startChat = (name: string): void => go(chatPath(makeChatId(name)));
@@ -123,13 +115,10 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
             aria-invalid={problem !== undefined}
             rows={3}
             spellcheck={false}
-            disabled={open === undefined}
+            disabled={scope === undefined}
             placeholder={CONTEXT_EXAMPLE}
             value={typed}
-            onInput={({ currentTarget: { value } }) => {
-              localStorage.setItem(contextKey, value);
-              setTyped(value);
-            }}
+            onInput={({ currentTarget }) => setScope({ context: currentTarget.value, tenant })}
           />
           <span class="hint">
             JSON for the agent's code and tools, in place of the context from your app.
@@ -140,12 +129,9 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
             placeholder="Tenant (optional)"
             autocapitalize="off"
             spellcheck={false}
-            disabled={open === undefined}
+            disabled={scope === undefined}
             value={tenant}
-            onInput={({ currentTarget: { value } }) => {
-              localStorage.setItem(tenantKey, value);
-              setTenant(value);
-            }}
+            onInput={({ currentTarget }) => setScope({ context: typed, tenant: currentTarget.value })}
           />
           <span class="hint">The tenant, if your app sets one. For another tenant, start a new chat.</span>
           <label>
@@ -169,7 +155,7 @@ function Workbench({ id, agent, agents, team }: WorkbenchProps): JSX.Element {
         </details>
       </div>
       {error !== undefined && <Failure failure={error} />}
-      {open && (
+      {open && scope && (
         <Conversation
           open={open}
           agent={agent}

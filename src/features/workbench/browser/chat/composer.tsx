@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { type Dispatch, type StateUpdater, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Action } from '../parts/action';
 import { describeOldEffects } from './describe-old-effects';
-import { type Draft, EMPTY_DRAFT } from './send-draft';
+import { type Draft, EMPTY_DRAFT, isLost } from './draft';
 
 interface ComposerProps {
   readonly draft: Draft;
@@ -23,13 +23,14 @@ export function Composer({ draft, undo, onChange, onSend, onStop }: ComposerProp
   const picker = useRef<HTMLInputElement>(null);
   const [problem, setProblem] = useState<string>();
   useLayoutEffect(() => field.current?.focus(), [replaces]);
-  const send = text.trim() === '' && files.length === 0 ? undefined : onSend;
+  const lost = files.filter(isLost).map(({ filename }) => filename);
+  const send = (text.trim() === '' && files.length === 0) || lost.length > 0 ? undefined : onSend;
   const attach = (event: Event, chosen: FileList | null | undefined): void => {
     if (!chosen?.length) return;
     event.preventDefault();
     setProblem(undefined);
     Promise.all(Array.from(chosen, readFilePart)).then(
-      (added) => onChange((now) => ({ ...now, files: [...now.files, ...added] })),
+      (added) => onChange((now) => addFiles(now, added)),
       (error: Error) => setProblem(error.message),
     );
   };
@@ -64,6 +65,11 @@ export function Composer({ draft, undo, onChange, onSend, onStop }: ComposerProp
           {file.filename} ×
         </button>
       ))}
+      {lost.length > 0 && (
+        <p class="problem" role="alert">
+          A reload does not keep new files. Attach again or remove: {lost.join(', ')}
+        </p>
+      )}
       {problem !== undefined && (
         <p class="problem" role="alert">
           {problem}
@@ -112,6 +118,14 @@ export function Composer({ draft, undo, onChange, onSend, onStop }: ComposerProp
       </div>
     </div>
   );
+}
+
+/** A file replaces a lost one with its name. */
+function addFiles(draft: Draft, added: readonly FileUIPart[]): Draft {
+  const kept = draft.files.filter(
+    (file) => !isLost(file) || added.every(({ filename }) => filename !== file.filename),
+  );
+  return { ...draft, files: [...kept, ...added] };
 }
 
 function allowFiles(event: DragEvent): void {

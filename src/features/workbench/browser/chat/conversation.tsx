@@ -1,15 +1,13 @@
 /** The messages of a chat, its open questions, and the field for the next message. */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { valueAt } from '../../../../core/values/json';
+import { parseJson, valueAt } from '../../../../core/values/json';
 import type { ChatJob } from '../../../thread/transport/protocol';
 import type { ChatAgent } from '../../chat-api';
 import { call } from '../data/call';
-import { jsonProblem } from '../data/json-problem';
 import { taskPath, threadPath } from '../data/route';
 import { useKept } from '../data/use-kept';
 import { usePolled } from '../data/use-polled';
-import { visibleText } from '../data/visible-text';
 import { Action } from '../parts/action';
 import { Commands } from '../parts/commands';
 import { Failure } from '../parts/failure';
@@ -18,17 +16,12 @@ import { RunAloneLink } from '../parts/run-alone-link';
 import { ParkedUndos, ThreadQuestions } from '../parts/thread-questions';
 import { Composer } from './composer';
 import { describeOldEffects } from './describe-old-effects';
+import { type Draft, EMPTY_DRAFT, omitFileContent, prependDrafts, restoreFiles, toDraft } from './draft';
 import { LiveMessage } from './live-message';
 import { type Message, type OpenChat, readText, transport } from './open-chat';
-import {
-  type Draft,
-  EMPTY_DRAFT,
-  type TurnSettings,
-  omitFiles,
-  restoreMessages,
-  sendDraft,
-  toDraft,
-} from './send-draft';
+import type { OutgoingMessage, TurnSettings } from './send-draft';
+import { UnsentMessage } from './unsent-message';
+import { useOutbox } from './use-outbox';
 
 const QUESTIONS_INTERVAL = 1500;
 const SLOW_SEND = 4000;
@@ -49,10 +42,12 @@ export function Conversation({
 }: ConversationProps): JSX.Element {
   const [jobs, setJobs] = useState<readonly ChatJob[]>([]);
   const [waiting, setWaiting] = useState<readonly Message[]>([]);
-  const [next, setNext] = useKept(`chat ${chat.id}`, EMPTY_DRAFT, omitFiles);
-  const [edit, setEdit] = useKept(`chat edit ${chat.id}`, EMPTY_DRAFT, omitFiles);
+  const [next, setNext] = useKept(`chat ${chat.id}`, EMPTY_DRAFT, omitFileContent);
+  const [edit, setEdit] = useKept(`chat edit ${chat.id}`, EMPTY_DRAFT, omitFileContent);
   // The next message returns to the field after an edit.
-  const [draft, setDraft] = edit.replaces === undefined ? [next, setNext] : [edit, setEdit];
+  const [draft, setDraft] =
+    edit.replaces === undefined ? [next, setNext] : [restoreFiles(edit, chat.messages), setEdit];
+  const outbox = useOutbox(chat, waiting);
   const [refusal, setRefusal] = useState<Error>();
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -68,8 +63,8 @@ export function Conversation({
   const { status, waitsFor, waitsForOperator = false } = last?.metadata ?? {};
   const isBusy = chat.status === 'submitted' || chat.status === 'streaming';
   const isOpen = isBusy || status === 'waiting' || status === 'running' || waiting.length > 0;
-  const canSend =
-    !(isBusy && draft.replaces !== undefined) && problem === undefined && agent.obstacle === undefined;
+  const canSend = ({ replaces }: Draft): boolean =>
+    !(isBusy && replaces !== undefined) && problem === undefined && agent.obstacle === undefined;
   // After an approval or the output of a tool, the last message is the earlier part of the answer.
   const hasNoAnswer = chat.status === 'submitted' || last?.role === 'user' || last?.parts.length === 0;
   const mayAsk = isBusy || jobs.length > 0;
@@ -83,19 +78,42 @@ export function Conversation({
     ({ task, kind }) => kind === 'parked' || waitsForOperator || !task.startsWith('turn-'),
   );
 
-  const send = async (sent: Draft): Promise<void> => {
+  const send = async (message: OutgoingMessage): Promise<boolean> => {
     setRefusal(undefined);
-    if (sent === draft) setDraft(EMPTY_DRAFT);
     scroller.current?.scrollTo(0, 0);
-    const refused = await sendDraft(chat, sent, settings);
-    if (refused === undefined) return;
-    setRefusal(refused);
-    if (sent === draft) setDraft((now) => (now === EMPTY_DRAFT ? sent : now));
+    const refused = await outbox.send(message);
+    if (refused !== undefined) setRefusal(refused);
+    return refused === undefined;
+  };
+
+  const toOutgoing = (sent: Draft): OutgoingMessage => ({
+    id: sent.replaces ?? chat.generateId(),
+    draft: sent,
+    settings,
+  });
+
+  const returnToField = ({ id: messageId, draft: unsent }: OutgoingMessage): void => {
+    outbox.remove(messageId);
+    if (unsent.replaces === undefined) setNext((now) => prependDrafts([unsent], now));
+    else setEdit(unsent);
+  };
+
+  const sendField = async (): Promise<void> => {
+    const message = toOutgoing(draft);
+    setDraft(EMPTY_DRAFT);
+    if (await send(message)) return;
+    // A refused message stays in the outbox if the person has begun another one.
+    setDraft((now) => {
+      if (now !== EMPTY_DRAFT) return now;
+      outbox.remove(message.id);
+      return draft;
+    });
   };
 
   const stop = async (): Promise<void> => {
     await transport.cancel(id);
-    setDraft((now) => restoreMessages(waiting, now));
+    const withdrawn = waiting.filter(({ metadata }) => metadata?.notice === undefined);
+    setDraft((now) => prependDrafts(withdrawn.map(toDraft), now));
   };
 
   return (
@@ -131,6 +149,7 @@ export function Conversation({
                   agent={agent.name}
                   transient={transient.get(message.id)}
                 >
+                  {outbox.pending.includes(message.id) && <span class="faint">Sending…</span>}
                   {message.role === 'user' && (
                     <button
                       type="button"
@@ -147,8 +166,8 @@ export function Conversation({
                       <Action
                         kind="quiet"
                         subject={`${message.id} again`}
-                        disabled={!canSend}
-                        run={() => send(toDraft(asked))}
+                        disabled={!canSend(draft)}
+                        run={() => send(toOutgoing(toDraft(asked)))}
                       >
                         Answer again
                       </Action>
@@ -157,11 +176,22 @@ export function Conversation({
                 </LiveMessage>
               );
             })}
+            {outbox.unsent.map((unsent) => {
+              const message = { ...unsent, draft: restoreFiles(unsent.draft, messages) };
+              return (
+                <UnsentMessage
+                  key={`unsent ${message.id}`}
+                  message={message}
+                  onSend={canSend(message.draft) ? () => void send(message) : undefined}
+                  onEdit={() => returnToField(message)}
+                />
+              );
+            })}
           </ol>
-          {isBusy && !waitsFor && hasNoAnswer && <Sending />}
+          {isBusy && !waitsFor && hasNoAnswer && <Sending isPending={outbox.pending.length > 0} />}
           {waiting.map((message) => (
             <p key={message.id} class="faint" role="status">
-              Waiting for its turn: {visibleText(readText(message))}
+              {outbox.pending.includes(message.id) ? 'Sending' : 'Waiting for its turn'}: {readText(message)}
             </p>
           ))}
           {jobs.map((job) => (
@@ -191,7 +221,7 @@ export function Conversation({
         draft={draft}
         undo={settings.undo}
         onChange={setDraft}
-        onSend={canSend ? () => void send(draft) : undefined}
+        onSend={canSend(draft) ? () => void sendField() : undefined}
         onStop={isOpen ? stop : undefined}
       />
     </div>
@@ -200,21 +230,22 @@ export function Conversation({
 
 /** The chat handler refuses a request with a text, and the page's server with JSON. */
 function readError({ message }: Error): string {
-  const inner = jsonProblem(message) === undefined && valueAt(JSON.parse(message), ['error', 'message']);
-  return visibleText(typeof inner === 'string' ? inner : message);
+  const inner = valueAt(parseJson(message, null), ['error', 'message']);
+  return typeof inner === 'string' ? inner : message;
 }
 
 /** After a save with an error, messages wait for a worker, and only the terminal says why. */
-function Sending(): JSX.Element {
+function Sending({ isPending }: { readonly isPending: boolean }): JSX.Element {
   const [isSlow, setIsSlow] = useState(false);
   useEffect(() => {
     const timer = setTimeout(() => setIsSlow(true), SLOW_SEND);
     return () => clearTimeout(timer);
   }, []);
+  const state = isPending ? 'The server has not accepted the message yet.' : 'There is no answer yet.';
   return (
     <p class="faint" role="status">
       {isSlow
-        ? "There is no answer yet. If that lasts, check the worker's terminal for an error."
+        ? `${state} If that lasts, check the worker's terminal for an error.`
         : 'Waiting for the answer…'}
     </p>
   );

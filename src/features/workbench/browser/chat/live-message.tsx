@@ -12,7 +12,6 @@ import { CHAT_ROUTE } from '../../chat-api';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
-import { parseVisible } from '../data/visible-text';
 import { Detail, TurnFailure } from '../parts/chat-message';
 import { Failure } from '../parts/failure';
 import { Link } from '../parts/link';
@@ -48,7 +47,7 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
   // Each chunk renders the chat, and only one message has changed.
   const content = useMemo(
     () =>
-      (parseVisible(JSON.stringify(message.parts)) as Part[]).map((part, index) =>
+      message.parts.map((part, index) =>
         isCall(part) ? (
           <ToolCall
             key={index}
@@ -76,9 +75,7 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
         </p>
       )}
       {content}
-      {Object.entries(
-        transient === undefined ? {} : (parseVisible(JSON.stringify(transient)) as TransientData),
-      ).map(([type, values]) => (
+      {Object.entries(transient ?? {}).map(([type, values]) => (
         <Detail
           key={type}
           name={type}

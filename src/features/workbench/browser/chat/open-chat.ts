@@ -34,7 +34,25 @@ export type TransientData = Readonly<Record<string, readonly unknown[]>>;
 const TRANSIENT_MAXIMUM = 100;
 const SDK_PATH = '/chat-sdk.js';
 
-export const transport = chatTransport({ api: CHAT_ROUTE, headers: tokenHeader });
+const acceptanceListeners = new Set<(id: string) => void>();
+
+export const transport = chatTransport({ api: CHAT_ROUTE, headers: tokenHeader, fetch: fetchAndReport });
+
+/** Calls `listener` with the id of each message that the handler accepts. Returns the function that stops this. */
+export function watchAccepted(listener: (id: string) => void): () => void {
+  acceptanceListeners.add(listener);
+  return () => acceptanceListeners.delete(listener);
+}
+
+/** The handler responds after it has stored the message. The check after a lost response names the message in `sent`. */
+async function fetchAndReport(url: string, init: RequestInit): Promise<Response> {
+  const response = await fetch(url, init);
+  if (!response.ok || typeof init.body !== 'string') return response;
+  const { messages, sent } = JSON.parse(init.body) as { messages?: Message[]; sent?: { message?: string } };
+  const id = messages?.at(-1)?.id ?? sent?.message;
+  if (id !== undefined) for (const listener of acceptanceListeners) listener(id);
+  return response;
+}
 
 /** Loads the history of a chat. `onChange` is called after each change of its messages, status or error. */
 export async function openChat(id: string, onChange: () => void): Promise<OpenChat> {

@@ -1,6 +1,9 @@
 /** Calls the functions of the page's server. */
 import type { FeedItem, FeedRequest, PageApi, PageFailure, ResultsItem, ResultsRequest } from '../../api';
-import { parseVisible } from './visible-text';
+import { showHiddenCharacters } from './show-hidden-characters';
+
+// The server's texts arrive unchanged, so every page that reads them needs this.
+showHiddenCharacters();
 
 /** The functions that start or decide something. */
 type Changes = Pick<
@@ -74,7 +77,7 @@ export async function call<Name extends keyof Calls>(
   ...[request, signal]: Parameters<Calls[Name]>
 ): Promise<Awaited<ReturnType<Calls[Name]>>> {
   const response = await post(name, request, signal);
-  return parseVisible(await response.text()) as Awaited<ReturnType<Calls[Name]>>;
+  return (await response.json()) as Awaited<ReturnType<Calls[Name]>>;
 }
 
 /** Calls a function that starts or decides something. Equal requests with the same key have one effect. */
@@ -85,12 +88,12 @@ export async function change<Name extends keyof Changes>(
   signal?: AbortSignal,
 ): Promise<Awaited<ReturnType<Changes[Name]>>> {
   const response = await post(name, { ...request, idempotencyKey }, signal);
-  return parseVisible(await response.text()) as Awaited<ReturnType<Changes[Name]>>;
+  return (await response.json()) as Awaited<ReturnType<Changes[Name]>>;
 }
 
 /** Yields what happens in a task. Throws a {@link PageError} if the connection is lost. */
 export async function* feed(request: FeedRequest, signal: AbortSignal): AsyncGenerator<FeedItem> {
-  for await (const line of linesOf(await post('feed', request, signal))) yield parseVisible(line) as FeedItem;
+  for await (const line of linesOf(await post('feed', request, signal))) yield JSON.parse(line) as FeedItem;
 }
 
 /** Returns the results of a batch with their exact text. Throws a {@link PageError} if a part is missing. */
@@ -142,6 +145,6 @@ async function post(name: string, request: unknown = {}, signal?: AbortSignal): 
     throw new PageError({ type: 'PageServerGone', message: `${message}: ${String(error)}`, fix });
   }
   if (response.ok) return response;
-  const { error } = parseVisible(await response.text()) as { error: PageFailure };
+  const { error } = (await response.json()) as { error: PageFailure };
   throw new PageError(error);
 }

@@ -2,7 +2,7 @@
 import { type FileField, fileFieldOf } from '../../../../core/values/file-field';
 import { assertNever, isRecord, parseJson } from '../../../../core/values/json';
 import { isFolderSchema } from '../../../../core/values/stored-folder';
-import { jsonProblem } from './json-problem';
+import { findChangedNumber, findSyntaxError } from './json-problem';
 
 export interface SchemaField {
   readonly name: string;
@@ -117,10 +117,15 @@ export function readEmptyValue({ kind, required, initial, isNullable }: SchemaFi
   return kind === 'text' && !required ? '' : undefined;
 }
 
-/** Returns the syntax error of a text that must be JSON. */
-export function findSyntaxProblem(text: string, mayBeText: boolean): string | undefined {
-  const problem = text === '' || mayBeText ? undefined : jsonProblem(text);
-  return problem && `This is not valid JSON: ${problem}`;
+/** Returns the reason why a text cannot be sent as it was typed. */
+export function findTextProblem(
+  { kind, acceptsText: mayBeText }: Pick<SchemaField, 'kind' | 'acceptsText'>,
+  text: string,
+): string | undefined {
+  if (text === '' || (kind !== 'json' && kind !== 'number')) return undefined;
+  const error = kind === 'json' ? findSyntaxError(text) : undefined;
+  if (error === undefined) return findChangedNumber(text);
+  return mayBeText ? undefined : `This is not valid JSON: ${error}`;
 }
 
 function valueOf({ kind }: SchemaField, text: string): unknown {

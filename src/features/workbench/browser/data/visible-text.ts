@@ -26,14 +26,3 @@ function codeOf(character: string): string {
   const code = character.codePointAt(0) ?? 0;
   return `[U+${code.toString(16).toUpperCase().padStart(4, '0')}]`;
 }
-
-/** In JSON, control characters are escaped. */
-const MAY_HIDE = /\\u00[0-9a-f]|[\u007f-\u009f\u202a-\u202e\u2066-\u2069\u{e0000}-\u{e007f}]/iu;
-
-/** Parses JSON, with visible characters in all its texts. */
-export function parseVisible(json: string): unknown {
-  if (!MAY_HIDE.test(json)) return JSON.parse(json) as unknown;
-  return JSON.parse(json, (_key, value: unknown) =>
-    typeof value === 'string' ? visibleText(value) : value,
-  ) as unknown;
-}

@@ -9,6 +9,7 @@ import { gfm } from 'micromark-extension-gfm';
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { isQuickToParse } from '../data/parse-time';
+import { visibleText } from '../data/visible-text';
 import { LongText } from './long-text';
 
 const LINK_PROTOCOLS: readonly string[] = ['http:', 'https:', 'mailto:'];
@@ -20,7 +21,8 @@ export function Markdown({ text }: { readonly text: string }): JSX.Element {
 }
 
 function parsed(text: string): ComponentChildren {
-  const tree = fromMarkdown(text, { extensions: [gfm()], mdastExtensions: [gfmFromMarkdown()] });
+  // The parser would drop or replace some control characters.
+  const tree = fromMarkdown(visibleText(text), { extensions: [gfm()], mdastExtensions: [gfmFromMarkdown()] });
   return children(tree);
 }
 

@@ -23,18 +23,18 @@ interface TaskTitleProps {
 }
 
 export function TaskTitle({ id, origin, state }: TaskTitleProps): JSX.Element {
-  const { name, fields } = splitGoal(state.goal, useContext(Team)?.forms, state.generatedGoal);
-  const hasInput = fields !== undefined || parseRowId(origin) !== undefined;
+  const { name, summary } = splitGoal(state.goal, useContext(Team)?.forms, state.generatedGoal);
+  const hasInput = summary !== undefined || parseRowId(origin) !== undefined;
   const { value: input } = usePolled(
     async () => (hasInput ? call('input', { id: origin }) : null),
     `${origin} ${hasInput}`,
   );
-  const all = useMemo(() => input && fieldsOf(input.value, 'input'), [input]) ?? fields ?? [];
+  const all = useMemo(() => input && fieldsOf(input.value, 'input'), [input]) ?? [];
   const isCut = all.length > FIELDS_SHOWN || all.some(([, text]) => text.length > SHORT_LENGTH);
   return (
     <div class="title">
       <h1 title={name}>{name || id}</h1>
-      <Pairs fields={all} />
+      {input ? <Pairs fields={all} /> : <Summary text={summary} />}
       {input && isCut && (
         <details>
           <summary>Whole input</summary>
@@ -45,15 +45,19 @@ export function TaskTitle({ id, origin, state }: TaskTitleProps): JSX.Element {
   );
 }
 
-/** The title of a task in a list. */
+/** The title of a task in a list, which has only its goal. */
 export function GoalTitle({ goal }: { readonly goal: string }): JSX.Element {
-  const { name, fields = [] } = splitGoal(goal, useContext(Team)?.forms);
+  const { name, summary } = splitGoal(goal, useContext(Team)?.forms);
   return (
     <>
       <span class="name">{name}</span>
-      <Pairs fields={fields} />
+      <Summary text={summary} />
     </>
   );
+}
+
+function Summary({ text }: { readonly text: string | undefined }): JSX.Element | null {
+  return text ? <span class="pairs">{text}</span> : null;
 }
 
 function Pairs({ fields }: { readonly fields: readonly Field[] }): JSX.Element | null {

@@ -5,7 +5,7 @@ import { isStoredFile } from '../../../../core/values/stored-file';
 import { isStoredFolder } from '../../../../core/values/stored-folder';
 import { isDeeperThan } from '../../../../core/values/json';
 import { size } from '../../../../format/units';
-import { exactText, visibleText } from '../data/visible-text';
+import { exactText } from '../data/visible-text';
 import { FolderValue } from './folder-changes';
 import { Markdown } from './markdown';
 
@@ -66,9 +66,7 @@ function Tree({ value, depth, exact }: TreeProps): JSX.Element {
   if (typeof value === 'string') return exact ? <ExactText text={value} /> : <Markdown text={value} />;
   if (typeof value !== 'object' || value === null) return <span class="literal">{String(value)}</span>;
   if (!exact && isStoredFile(value))
-    return (
-      <span class="literal">{visibleText(`${value.name} (${value.mediaType}, ${size(value.bytes)})`)}</span>
-    );
+    return <span class="literal">{`${value.name} (${value.mediaType}, ${size(value.bytes)})`}</span>;
   if (!exact && isStoredFolder(value)) return <FolderValue folder={value} />;
   if (depth > DEPTH_MAXIMUM) return <ExactText text={JSON.stringify(value)} />;
   const entries = Object.entries(value);
@@ -79,9 +77,7 @@ function Tree({ value, depth, exact }: TreeProps): JSX.Element {
     return <Entries entries={entries} isList={isList} depth={depth} exact={exact} />;
   return (
     <details>
-      <summary>
-        {isList ? `${entries.length} entries` : visibleText(entries.map(([key]) => key).join(', '))}
-      </summary>
+      <summary>{isList ? `${entries.length} entries` : entries.map(([key]) => key).join(', ')}</summary>
       <Entries entries={entries} isList={isList} depth={depth} exact={exact} />
     </details>
   );
@@ -107,7 +103,7 @@ function Entries({ entries, isList, depth, exact }: EntriesProps): JSX.Element {
     <dl class="entries">
       {entries.slice(0, shown).map(([key, value]) => (
         <div key={key}>
-          <dt>{isList ? `${Number(key) + 1}.` : (exact ? exactText : visibleText)(key)}</dt>
+          <dt>{isList ? `${Number(key) + 1}.` : exact ? exactText(key) : key}</dt>
           <dd>
             <Tree value={value} depth={depth + 1} exact={exact} />
           </dd>

@@ -9,7 +9,7 @@ import { agentFormId, go, redirect, taskPath } from '../data/route';
 import {
   type SchemaField,
   acceptsText,
-  findSyntaxProblem,
+  findTextProblem,
   inputOf,
   jsonOrText,
   makeSingleField,
@@ -17,6 +17,7 @@ import {
   schemaFields,
 } from '../data/schema-fields';
 import { Team } from '../data/team';
+import { useIdempotencyKey } from '../data/use-idempotency-key';
 import { useKept } from '../data/use-kept';
 import { Action } from '../parts/action';
 import { FileInput } from '../parts/file-input';
@@ -124,9 +125,7 @@ function GoalForm(): JSX.Element {
       </label>
       <BudgetFields budget={budget} onChange={(next) => setDraft({ ...draft, budget: next })} />
       <div class="actions">
-        <Action kind="primary" disabled={goal.trim() === ''} run={start}>
-          Start
-        </Action>
+        <StartButton draft={draft} disabled={goal.trim() === ''} start={start} />
       </div>
     </>
   );
@@ -147,6 +146,9 @@ interface InputDraft {
   readonly budget: TypedBudget;
 }
 
+/** The problems that the server has found in `texts`. A field shows its problem until its text changes. */
+type Refusal = Pick<InputDraft, 'texts'> & Pick<PageError, 'fields'>;
+
 const EMPTY_INPUT: InputDraft = { texts: {}, json: '', scope: { context: '', tenant: '' }, budget: {} };
 
 function InputForm({ kind, form }: InputFormProps): JSX.Element {
@@ -156,7 +158,7 @@ function InputForm({ kind, form }: InputFormProps): JSX.Element {
   const { texts, json, scope, budget } = draft;
   const { context, problem: contextProblem } = parseContext(scope.context);
   const [pending, setPending] = useState<Readonly<Record<string, boolean>>>({});
-  const [problems, setProblems] = useState<PageError['fields']>([]);
+  const [refusal, setRefusal] = useState<Refusal>();
   const start = async (key: string): Promise<void> => {
     const values = fields && inputOf(fields, texts);
     const input = single === undefined ? (values ?? jsonOrText(json)) : values?.[single.name];
@@ -166,21 +168,28 @@ function InputForm({ kind, form }: InputFormProps): JSX.Element {
       context,
       tenant: scope.tenant.trim() || undefined,
     });
+    setRefusal(undefined);
     try {
       const { id } = await change('start', key, { ...target, input, ...options });
       setDraft(EMPTY_INPUT);
       go(taskPath(id));
     } catch (error) {
-      setProblems((error as PageError).fields);
+      setRefusal({ texts, fields: (error as PageError).fields });
       throw error;
     }
   };
   const readText = ({ name, initial }: SchemaField): string => texts[name] ?? initial;
-  const findProblem = (field: SchemaField): string | undefined =>
-    field.kind === 'json' ? findSyntaxProblem(readText(field), field.acceptsText) : undefined;
+  const findProblem = (field: SchemaField): string | undefined => findTextProblem(field, readText(field));
+  const findRefusal = ({ name }: SchemaField): string | undefined =>
+    refusal?.texts[name] === texts[name]
+      ? refusal?.fields.find(({ field }) => field.split('.')[0] === name)?.message
+      : undefined;
   const isMissing = (field: SchemaField): boolean =>
     field.required && readText(field) === '' && readEmptyValue(field) === undefined;
-  const inputProblem = fields === undefined ? findSyntaxProblem(json, acceptsText(form.input)) : undefined;
+  const inputProblem =
+    fields === undefined
+      ? findTextProblem({ kind: 'json', acceptsText: acceptsText(form.input) }, json)
+      : undefined;
   const unfinished = [
     ...(fields ?? [])
       .filter((one) => isMissing(one) || findProblem(one) || pending[one.name])
@@ -207,9 +216,7 @@ function InputForm({ kind, form }: InputFormProps): JSX.Element {
             key={field.name}
             field={field}
             text={readText(field)}
-            problem={
-              findProblem(field) ?? problems.find((one) => one.field.split('.')[0] === field.name)?.message
-            }
+            problem={findProblem(field) ?? findRefusal(field)}
             onChange={(text) => setDraft((now) => ({ ...now, texts: { ...now.texts, [field.name]: text } }))}
             onPending={(isPending) => setPending((all) => ({ ...all, [field.name]: isPending }))}
           />
@@ -230,14 +237,34 @@ function InputForm({ kind, form }: InputFormProps): JSX.Element {
         <p>The task asks for an approval first, because {form.approvalReason}.</p>
       )}
       <div class="actions">
-        <Action kind="primary" disabled={unfinished.length > 0} run={start}>
-          Start
-        </Action>
+        <StartButton draft={draft} disabled={unfinished.length > 0} start={start} />
         {unfinished.length > 0 && (
           <span class="faint">To start, complete or correct: {unfinished.join(', ')}</span>
         )}
       </div>
     </>
+  );
+}
+
+interface StartButtonProps {
+  readonly draft: object;
+  readonly disabled: boolean;
+  readonly start: (idempotencyKey: string) => Promise<void>;
+}
+
+/** Shows the error of a start until the draft changes. The idempotency key outlives such a change. */
+function StartButton({ draft, disabled, start }: StartButtonProps): JSX.Element {
+  const [idempotencyKey] = useIdempotencyKey();
+  return (
+    <Action
+      key={JSON.stringify(draft)}
+      kind="primary"
+      subject="start"
+      disabled={disabled}
+      run={() => start(idempotencyKey)}
+    >
+      Start
+    </Action>
   );
 }
 
