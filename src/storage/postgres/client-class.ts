@@ -9,6 +9,7 @@ import { warnOnce } from '../../util/warn-of-options';
 import type { PostgresAddress } from './address';
 import { addAdvice } from './address-advice';
 import { LoginGuard } from './login-guard';
+import { UNVERIFIED_TLS, isRemoteHost, isTlsRefusal } from './optional-tls';
 import type { Tls } from './security';
 
 export type ClientClass = new (config?: Driver.ClientConfig) => Driver.Client;
@@ -25,7 +26,13 @@ export function createClientClass({ Client }: typeof Driver, address: PostgresAd
     );
   for (const warning of address.warnings) warnOnce(warning);
 
-  return class extends Client {
+  /** True while the server accepts TLS that the address has not asked for. */
+  let acceptsTls = false;
+
+  return class Adapted extends Client {
+    readonly #config: Driver.ClientConfig;
+    /** True if nothing has chosen for or against TLS, and the server is on another host. */
+    readonly #prefersTls: boolean;
     /** `connect` reports this error, because the pool does not catch those of a constructor. */
     readonly #fileError: Error | undefined;
 
@@ -40,7 +47,11 @@ export function createClientClass({ Client }: typeof Driver, address: PostgresAd
         }),
       };
       super({ ...config, ...own });
+      this.#config = config;
       this.#fileError = ssl instanceof Error ? ssl : undefined;
+      this.#prefersTls = ssl === undefined && !this.ssl && isRemoteHost(this.host);
+      // A request to cancel a query uses a client without opening it.
+      if (this.#prefersTls && acceptsTls) this.#useTls();
     }
 
     /** `never` fits both of the driver's overloads. */
@@ -52,7 +63,25 @@ export function createClientClass({ Client }: typeof Driver, address: PostgresAd
       return undefined as never;
     }
 
+    #useTls(): void {
+      for (const part of [this, this.connection]) Object.assign(part, { ssl: UNVERIFIED_TLS });
+    }
+
+    /** The driver cannot continue without TLS after a refusal, so a separate connection tries it. */
+    async #tryTls(): Promise<boolean> {
+      const trial = new Adapted({ ...this.#config, ssl: UNVERIFIED_TLS });
+      try {
+        await trial.#open();
+      } catch (error) {
+        if (isTlsRefusal(error)) return false;
+        throw error;
+      }
+      void trial.end();
+      return (acceptsTls = true);
+    }
+
     async #open(): Promise<Driver.Client> {
+      if (this.#prefersTls && !this.ssl && (acceptsTls || (await this.#tryTls()))) this.#useTls();
       // The end of a refused connection is another error, which would end the process without a listener.
       this.on('error', () => undefined);
       const guard = new LoginGuard(security, this.connection);
@@ -73,6 +102,11 @@ export function createClientClass({ Client }: typeof Driver, address: PostgresAd
       } catch (error) {
         // The driver leaves the socket of a failed login open.
         this.connection.stream.destroy();
+        if (this.#prefersTls && this.ssl && isTlsRefusal(error)) {
+          // The server has changed, as in a failover. This code makes the caller connect again.
+          acceptsTls = false;
+          throw Object.assign(error as Error, { code: 'ECONNRESET' });
+        }
         throw addAdvice(error as Error);
       }
     }

@@ -15,7 +15,7 @@ export interface Tls {
 }
 
 export interface Security {
-  /** False turns TLS off. Undefined leaves the choice to `pg.defaults`, which an app may have changed. */
+  /** False turns TLS off. Undefined leaves the choice to `pg.defaults`, and then to a remote server. */
   readonly tls: Tls | false | undefined;
   /** If the driver found `direct` in the address, it would replace all TLS options with its defaults. */
   readonly negotiation: 'postgres' | 'direct' | undefined;

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { chownSync, readFileSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
 import { defaults } from 'pg';
@@ -14,6 +15,15 @@ import { HAS_POSTGRES, runSql } from '../../support/postgres-server';
 import { run } from '../../support/stack/install';
 import { LOGIN, OWNER, Postgres } from '../../support/stack/postgres';
 import { encode, encodeLogin } from './server-messages';
+
+/** An address of this machine that Cadre takes for another host. */
+const REMOTE = Object.values(networkInterfaces())
+  .flat()
+  .find((one) => one?.family === 'IPv4' && !one.internal)?.address;
+const REMOTE_RULES = `hostssl all scram ${REMOTE}/32 scram-sha-256
+hostnossl all md5 ${REMOTE}/32 md5
+host all either ${REMOTE}/32 scram-sha-256
+`;
 
 /** Each role has the method of its name. */
 const RULES = `host all ${LOGIN.user} 127.0.0.1/32 scram-sha-256
@@ -50,8 +60,8 @@ host all either 127.0.0.1/32 scram-sha-256
     ]);
     await run('chmod', ['600', key]);
     if (OWNER !== undefined) chownSync(key, OWNER.uid, OWNER.gid);
-    writeFileSync(join(data, 'pg_hba.conf'), RULES);
-    await postgres.start('--ssl=on', `--ssl_ca_file=${cert}`, '-k', postgres.folder.path);
+    writeFileSync(join(data, 'pg_hba.conf'), RULES + (REMOTE === undefined ? '' : REMOTE_RULES));
+    await start('--ssl=on');
     const roles = ['scram', 'cleartext', 'trust', 'localhost', 'either'];
     const create = (role: string): string => `CREATE ROLE ${role} SUPERUSER LOGIN PASSWORD 'hunter';`;
     await runSql(
@@ -60,6 +70,11 @@ host all either 127.0.0.1/32 scram-sha-256
     );
   }, 600_000);
   afterAll(() => postgres.close());
+
+  function start(...settings: string[]): Promise<void> {
+    const hosts = ['127.0.0.1', REMOTE ?? []].flat().join();
+    return postgres.start(`--ssl_ca_file=${cert}`, '-k', postgres.folder.path, '-h', hosts, ...settings);
+  }
 
   /** CA and KEY are replaced by the paths of the server's files. */
   function open(login: string, query: string, port = postgres.port): Database {
@@ -208,6 +223,56 @@ host all either 127.0.0.1/32 scram-sha-256
       await once(server.close(), 'close');
       expect(Buffer.concat(received).toString('latin1')).toMatch(HARMLESS);
       expect(String(error)).toMatch(/channel_binding|SASL/);
+    });
+  });
+
+  (REMOTE === undefined ? describe.skip : describe)('on another host', () => {
+    afterEach(() => jest.restoreAllMocks());
+
+    test.each([
+      ['either', '', undefined, true],
+      ['scram', '', undefined, true],
+      ['md5', '', undefined, false],
+      ['either', 'sslmode=disable', undefined, false],
+      ['either', '', 'disable', false],
+    ])('%s with "%s" and PGSSLMODE %s uses TLS: %s', async (role, query, PGSSLMODE, expected) => {
+      jest.replaceProperty(process, 'env', { ...process.env, PGSSLMODE });
+      const database = open(`${role}@${REMOTE}`, query);
+      const uses = await Promise.all([usesTls(database), usesTls(database), usesTls(database)]);
+      expect(uses).toEqual([expected, expected, expected]);
+    });
+
+    test("an explicit mode and the driver's default still verify the server", async () => {
+      await expect(usesTls(open(`either@${REMOTE}`, 'sslmode=require'))).rejects.toThrow('sslrootcert');
+      jest.replaceProperty(defaults, 'ssl', true);
+      await expect(usesTls(open(`either@${REMOTE}`, ''))).rejects.toThrow('sslrootcert');
+    });
+
+    test('a wrong password is not sent again without TLS', async () => {
+      const database = open(`scram@${REMOTE}`, 'password=wrong');
+      await expect(usesTls(database)).rejects.toThrow('password authentication failed');
+    });
+
+    test('a query that times out is cancelled', async () => {
+      const slow = open(`scram@${REMOTE}`, 'query_timeout=500&application_name=slow');
+      await expect(slow.query('ArtifactsUnavailable', 'SELECT pg_sleep(600)')).rejects.toThrow('timeout');
+      const watcher = open(`scram@${REMOTE}`, '');
+      const sql = "SELECT FROM pg_stat_activity WHERE application_name = 'slow'";
+      await until(async () => (await watcher.query('ArtifactsUnavailable', sql)).length === 0);
+    });
+
+    test('a process follows a server that loses and regains TLS', async () => {
+      const database = open(`either@${REMOTE}`, '');
+      expect(await usesTls(database)).toBe(true);
+      for (const [settings, expected] of [
+        [['--ssl=off'], false],
+        [['--ssl=on', '--ssl_min_protocol_version=TLSv1.1', '--ssl_max_protocol_version=TLSv1.1'], false],
+        [['--ssl=on'], true],
+      ] as const) {
+        await postgres.stop();
+        await start(...settings);
+        expect(await usesTls(database)).toBe(expected);
+      }
     });
   });
 });
