@@ -5,8 +5,8 @@
 const { median, sum } = require('../figures');
 const { fillMarkers, rewritePage } = require('../performance-page');
 
-/** Temporal Cloud's default limits per second and namespace. */
-const LIMITS = { actions: 500, requests: 2000 };
+/** Temporal Cloud's limits per second for one unit of provisioned capacity. */
+const LIMITS = { actions: 500, requests: 1500 };
 const PURPOSES = {
   task: 'the steps and their heartbeats',
   budget: 'the daily budget',
@@ -37,7 +37,7 @@ function tablesOf({ tasks, together }) {
       ['**all**', ...formatSpread(totals), formatShare(sum(Object.values(together.actions)))],
     ],
     limits: [
-      ['this team', 'default limit per second', 'per task', 'tasks per second'],
+      ['this team', 'limit per second', 'per task', 'tasks per second'],
       ...Object.entries(LIMITS).map(([unit, limit]) => [
         unit,
         limit.toLocaleString('en-US'),

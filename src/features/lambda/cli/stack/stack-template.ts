@@ -9,7 +9,7 @@
 import type { Architecture } from '../../worker/build-function';
 import type { StackSettings } from './stack-settings';
 
-/** Lambda supports this runtime until April 2028. */
+/** Lambda supports this runtime until April 2029. */
 export const RUNTIME = 'nodejs26.x';
 
 export interface StackCode {
