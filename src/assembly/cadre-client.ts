@@ -574,7 +574,8 @@ export class CadreClient {
 
   /**
    * Returns the team's record, and the reasons why it refuses this process. With `confirm`, it first adopts this client's
-   * store, ends the encryption or lowers the generation. Needs no worker. Throws InputInvalid.
+   * store, ends the encryption or lowers the generation. Needs no worker. Throws InputInvalid. Throws StoreMismatch if
+   * `store` is confirmed while a worker with another store runs.
    *
    * @example
    * await client.adopt({ confirm: ['store'] });

@@ -18,10 +18,11 @@ import { WorkerThrottles } from '../features/throttle/worker/worker-throttles';
 import { findUncallableTasks } from '../models/delegation/uncallable-tasks';
 import { retiredModels } from '../models/retired-models';
 import { ClosedAccounts } from '../storage/closed-accounts';
-import { warnOfBuckets } from '../storage/s3/s3-check';
+import { StartingBucketCheck } from '../storage/s3/s3-check';
 import { ROLES, type Role } from '../core/team/roles';
 import { openStreams } from '../storage/streams/open-streams';
-import { workerIdentity } from '../workers/build-id';
+import { describeWorker } from '../workers/build-id';
+import { formatIdentity, shortenStoreId } from '../client/deployment/queue';
 import { extendWorker } from '../workers/extensions/extend-worker';
 import { WorkflowThreads } from '../workers/bundle/workflow-worker-threads';
 import { StartingLedgerCheck, checkLedgerReach } from '../workers/checks/local-ledger';
@@ -58,7 +59,7 @@ import { recordsAllWork } from '../activities/definition/model-agent-mark';
 import { DeathWatch } from '../workers/deaths/death-watch';
 import { endLostAttempts } from '../workers/deaths/end-lost-attempts';
 import { MemoryLedger } from '../storage/ledger/memory-ledger';
-import { requestAdmission, waitForAdmission } from '../workers/admission/admission';
+import { Admission } from '../workers/admission/admission';
 import { refuseDefaultFolder } from '../workers/admission/default-folder';
 import { testHooks } from '../workers/test-hooks';
 import { readSharedNames } from '../core/crdt/tenant-knowledge';
@@ -86,7 +87,7 @@ export class CadreWorker {
      */
     readonly queues: readonly string[],
     readonly roles: readonly Role[],
-    readonly identity: string,
+    private readonly identify: () => string,
     readonly leadership: Leadership,
     private readonly breakers: Breakers,
     private readonly throttles: WorkerThrottles,
@@ -96,6 +97,11 @@ export class CadreWorker {
     private readonly start: WorkerStart,
     private readonly deaths: DeathWatch,
   ) {}
+
+  /** The identity that Temporal shows. The default one gains the id of the store when the worker is ready. */
+  get identity(): string {
+    return this.identify();
+  }
 
   /** @internal Calls `listener` when the worker has reached its store and the record has accepted it, or at once. */
   onReady(listener: () => void): void {
@@ -124,7 +130,7 @@ export class CadreWorker {
     const { present = { term: undefined }, skipsTime = false } = testHooks.get(given) ?? {};
     const options = withWholeTeam(given);
     const cadre = validName('cadre', options.cadre ?? DEFAULT_CADRE);
-    const identity = options.identity ?? workerIdentity(options.agents, options.tasks);
+    const named = options.identity ?? describeWorker(options.agents, options.tasks);
     const roles = ROLES.filter((role) => (options.roles ?? ROLES).includes(role));
     const { lease } = options;
     const { namespace, address, cloud } = workerTarget(options);
@@ -192,7 +198,6 @@ export class CadreWorker {
       ...resolveLeadership({ ...unversioned, ...omitUndefined({ deployment }) }),
       cadre,
       roles,
-      identity,
       connection,
       artifacts: withOwners(artifacts, () => findRunningOwner(artifacts, cadre)),
       client,
@@ -208,6 +213,12 @@ export class CadreWorker {
       present,
       grantsExtraAttempts: !testHooks.has(given),
       storeGate,
+    };
+    const admission = new Admission(settled);
+    const identify = (): string => {
+      if (typeof named === 'string') return named;
+      const store = admission.store && shortenStoreId(admission.store);
+      return formatIdentity({ ...named, ...omitUndefined({ store, isDev: options.isDev }) });
     };
     warnOfOptions(options, settled);
     for (const { message, fix } of retiredModels(options.agents)) {
@@ -228,8 +239,9 @@ export class CadreWorker {
       assembleActivities({ ...settled, ...bundled }, serve, deaths),
     );
     const queues = servers.map(({ taskQueue: queue }) => queue);
+    const buckets = new StartingBucketCheck(settled, Runtime.instance().logger);
     // Functions start too often for this check; `cadre deploy lambda` runs it.
-    if (options.lifetime === undefined) await warnOfBuckets(settled, Runtime.instance().logger);
+    if (options.lifetime === undefined) await buckets.run();
     const mustShareLedger = roles.includes('agents') && !options.localLedger;
     if (mustShareLedger) await checkLedgerReach(client, ledger, queues);
     await telemetry.open();
@@ -241,9 +253,10 @@ export class CadreWorker {
       start.onReady?.();
     };
     const makeParts = async (): Promise<WorkerPart[]> => {
+      const identity = identify();
       const [leading, serving] = await Promise.all([
-        roles.includes('leader') ? leaderMembers(settled) : [],
-        Promise.all(servers.map(async (server) => stoppable(await threads.create(server)))),
+        roles.includes('leader') ? leaderMembers(settled, identity) : [],
+        Promise.all(servers.map(async (server) => stoppable(await threads.create({ ...server, identity })))),
         breakers.prepare(),
       ]);
       // Throttles run on the queue of the breakers, and must renew the permits of agents during the grace.
@@ -270,8 +283,9 @@ export class CadreWorker {
     // The work of a test ends with its process.
     const isTest = options.ledger instanceof MemoryLedger;
     const admit = async (): Promise<void> => {
+      await buckets.finish(stopping.signal);
       if (!usesRecord) return;
-      await waitForAdmission(settled, stopping.signal, (reason) => {
+      await admission.wait(stopping.signal, (reason) => {
         worker.onWait(reason);
         // A rolling deployment stops the old workers only when the new ones are ready.
         void telemetry.run();
@@ -279,7 +293,8 @@ export class CadreWorker {
       });
     };
     const startParts = async (): Promise<WorkerPart[]> => {
-      const mayPoll = storeGate.isOpen && (!usesRecord || (await requestAdmission(settled)).length === 0);
+      const hasStore = storeGate.isOpen && buckets.hasPassed;
+      const mayPoll = hasStore && (!usesRecord || (await admission.request()).length === 0);
       // Temporal prepares the retries of a dead worker's attempts while the workflow thread starts.
       if (options.lifetime === undefined && runsModelAgents && !isTest) await deaths.open();
       return mayPoll ? makeParts() : [new WaitingParts(storeGate, admit, makeParts)];
@@ -298,7 +313,7 @@ export class CadreWorker {
       members,
       queues.filter((queue) => queue !== breakersQueue(cadre)),
       roles,
-      identity,
+      identify,
       settled.leadership,
       breakers,
       throttles,
@@ -314,7 +329,7 @@ export class CadreWorker {
   /**
    * Runs until {@link shutdown}, then resolves. Takes no work before it has reached its database or bucket, and
    * before the workers of an older release have stopped. After such a wait, it rejects like {@link create} if it disagrees
-   * with the team's record. Rejects if a Temporal worker fails, and with LedgerNotShared if a worker on another machine
+   * with the team's record, or if its bucket is unsafe. Rejects if a Temporal worker fails, and with LedgerNotShared if a worker on another machine
    * has started at the same time.
    */
   async run(): Promise<void> {

@@ -45,7 +45,7 @@ type OpenWorker = Awaited<ReturnType<typeof connectToServer>> & { readonly worke
 
 /** Connects to the server, and calls `run` with a new worker. Then closes the connections. */
 export async function openWorker<Result>(
-  flags: OpenWorkerFlags & { readonly threads?: WorkflowThreads },
+  flags: OpenWorkerFlags & { readonly threads?: WorkflowThreads; readonly isDev?: true },
   config: LoadedConfig,
   output: Output,
   run: (opened: OpenWorker) => Promise<Result>,
@@ -81,7 +81,7 @@ export async function openWorker<Result>(
         artifacts: openArtifacts(),
         ledger: openLedger(),
         ignoresRecord: !namesTeam(config, flags),
-        ...omitUndefined({ deployment, metrics, concurrency: flags.concurrency }),
+        ...omitUndefined({ deployment, metrics, concurrency: flags.concurrency, isDev: flags.isDev }),
         localLedger: flags.localLedger === true,
         shutdownGrace: flags.grace * 1000,
         roles,
@@ -112,7 +112,7 @@ export function reportReady(
   url?: string,
 ): void {
   const names = config.agents.map(({ name }) => name);
-  const { identity, queues, roles, metricsPort } = worker;
+  const { queues, roles, metricsPort } = worker;
   if (metricsPort !== undefined)
     output.line(`Serving /metrics, /healthz and /readyz on port ${metricsPort}.`);
   worker.onReady(() => {
@@ -121,7 +121,7 @@ export function reportReady(
     );
     output.value({
       ready: true,
-      identity,
+      identity: worker.identity,
       roles,
       queues,
       agents: names,

@@ -1,13 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { AnyAgent } from '../activities/define-agent';
 import type { Task } from '../activities/tasks/define-task';
+import { type WorkerIdentity, formatIdentity } from '../client/deployment/queue';
 import { GENERATION } from '../core/team/generation';
 import { builtFunction } from '../util/built-function';
 import { teamHash } from './hashes/team-hash';
 import { DIST, PACKAGE } from '../util/package-folders';
 import { digest } from '../util/digest';
+import { describeMachine } from '../util/machine';
 
 /**
  * The workflow bundle that `npm run build` creates. A worker starts faster with it than with a new bundle.
@@ -28,14 +29,22 @@ export function buildId(): string {
   return `${version}+${digest(code, 8)}`;
 }
 
-/**
- * Returns the identity that Temporal shows for a worker of this process: `pid@host/build/team/gGENERATION`.
- * The client's `parseIdentity` parses it.
- */
-export function workerIdentity(agents: readonly AnyAgent[], tasks?: readonly Task[]): string {
+/** Returns the parts of a worker's identity that are known before the worker has reached its store. */
+export function describeWorker(agents: readonly AnyAgent[], tasks?: readonly Task[]): WorkerIdentity {
   const { team, model } = builtFunction ?? {};
-  const isTeamBuilt = model === (process.env['CADRE_MODEL'] ?? '');
-  return `${process.pid}@${hostname()}/${buildId()}/${isTeamBuilt ? team : teamHash(agents, tasks)}/g${GENERATION}`;
+  const isTeamBuilt = team !== undefined && model === (process.env['CADRE_MODEL'] ?? '');
+  return {
+    pid: process.pid,
+    ...describeMachine(),
+    build: buildId(),
+    team: isTeamBuilt ? team : teamHash(agents, tasks),
+    generation: GENERATION,
+  };
+}
+
+/** Returns the identity that Temporal shows for a worker of this process that ignores the team's record. */
+export function workerIdentity(agents: readonly AnyAgent[], tasks?: readonly Task[]): string {
+  return formatIdentity(describeWorker(agents, tasks));
 }
 
 /** Returns the bundle without its source map, which contains paths of the machine that built it. */

@@ -91,12 +91,11 @@ export function serverOptions(
 }
 
 function commonOptions(options: Settled, queue: string): Server {
-  const { connection, namespace, identity } = options;
+  const { connection, namespace } = options;
   return {
     connection,
     namespace,
     taskQueue: queue,
-    identity,
     ...versioned(options.deployment),
     ...slotOptions(options),
     // Parallel steps up to this number start on the worker of their workflow, without passing through the

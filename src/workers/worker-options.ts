@@ -97,10 +97,12 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
   /** @internal Like `onTerm`, but the election may sleep. */
   readonly logTerm?: (term: number, change: TermChange) => void;
   /**
-   * Identity that Temporal shows for the worker. Default: `pid@host/build/team/gGENERATION`, where `team` is a hash
-   * of the agents. The next release of Cadre does not wait for a worker with another identity.
+   * Identity that Temporal shows for the worker. The default names its process, machine, build, store, agents and
+   * generation. The next release of Cadre does not wait for a worker with another identity.
    */
   readonly identity?: string;
+  /** @internal True if `cadre dev` replaces the worker after each change. */
+  readonly isDev?: true;
   /**
    * Path of the module that exports your own workflows. They run next to Cadre's workflows, on the cadre's
    * task queue.
@@ -146,7 +148,6 @@ export interface CadreWorkerOptions extends Hooks, TemporalExtensions {
 /** The options with their defaults, and the services that the worker's parts share. */
 export type Settled = CadreWorkerOptions & {
   readonly cadre: string;
-  readonly identity: string;
   readonly client: Client;
   readonly breakers: Breakers;
   readonly throttles: Throttles;
@@ -232,6 +233,7 @@ export function warnOfOptions(
     onEnd: true,
     onTurnEnd: true,
     identity: true,
+    isDev: true,
     workflowsPath: true,
     activities: true,
     concurrency: true,

@@ -33,8 +33,8 @@ export function stoppable(worker: Worker): WorkerPart {
 }
 
 /** Returns the worker for the leader's queue, and the candidate that activates it if it wins an election. */
-export async function leaderMembers(options: Settled): Promise<WorkerPart[]> {
-  const { connection, namespace, cadre, identity, client, agents, tasks, artifacts, term } = options;
+export async function leaderMembers(options: Settled, identity: string): Promise<WorkerPart[]> {
+  const { connection, namespace, cadre, client, agents, tasks, artifacts, term } = options;
   const worker = await LeaderWorker.create(
     {
       connection,

@@ -1,6 +1,6 @@
 import { openArtifacts } from '../../src/storage/open-artifacts';
 import { openLedger } from '../../src/storage/ledger/open-ledger';
-import { type UncheckedBucket, checkBuckets } from '../../src/storage/s3/s3-check';
+import { StartingBucketCheck, type UncheckedBucket, checkBuckets } from '../../src/storage/s3/s3-check';
 import { type Mishap, S3Server } from '../support/s3-server';
 
 let s3: S3Server;
@@ -53,6 +53,37 @@ test('a bucket that ignores the conditions that its store needs is refused', asy
   await expect(check({ CADRE_ARTIFACTS: '/a/folder', CADRE_LEDGER })).rejects.toThrow(
     /^s3:\/\/artifacts\/ledger .* ignores If-None-Match and If-Match on/,
   );
+});
+
+describe("a starting worker's check", () => {
+  const log = { warn: jest.fn(), error: jest.fn() };
+  const FAILURE: Mishap = { kind: 'refuse', status: 400, code: 'BadRequest' };
+
+  async function start(): Promise<StartingBucketCheck> {
+    const environment = s3.environment();
+    const stores = { artifacts: openArtifacts(environment), ledger: openLedger(environment) };
+    const starting = new StartingBucketCheck(stores, log);
+    await starting.run();
+    return starting;
+  }
+
+  afterEach(() => jest.clearAllMocks());
+
+  test('is repeated until the bucket answers, and logs its wait', async () => {
+    s3.mishaps.push(FAILURE, FAILURE);
+    const starting = await start();
+    expect(starting.hasPassed).toBe(false);
+    await starting.finish(new AbortController().signal);
+    expect(starting.hasPassed).toBe(true);
+    expect(log.error.mock.calls).toEqual([[expect.stringContaining('BadRequest')]]);
+    expect(log.warn).not.toHaveBeenCalled();
+  });
+
+  test('only warns if a policy forbids it', async () => {
+    s3.isAllowed = () => false;
+    expect((await start()).hasPassed).toBe(true);
+    expect(log.warn.mock.calls).toEqual([[expect.stringContaining('Conditional writes are not checked')]]);
+  });
 });
 
 test.each<[string, Mishap[]]>([

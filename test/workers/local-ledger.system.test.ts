@@ -1,6 +1,8 @@
 // Workers on two machines. One of them has its ledger in a local file.
 import { NativeConnection } from '@temporalio/worker';
 import { connect } from '../../src/client/connection/connection';
+import { formatIdentity } from '../../src/client/deployment/queue';
+import { describeWorker } from '../../src/workers/build-id';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { FileLedger } from '../../src/storage/ledger/file-ledger';
 import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
@@ -49,11 +51,15 @@ test('a worker that would have its own ledger does not start unless `localLedger
   first.shutdown();
   await running;
 
-  // Neither worker polls yet when the other checks for the first time.
+  // Neither worker polls yet when the other checks for the first time. Their machines have the same host name.
   const queue = { cadre: 'together' };
-  const together = [await create(queue), await create({ ...queue, identity: '18@elsewhere/0.1.0' })];
+  const namesake = formatIdentity({ ...describeWorker([]), machine: 'other' });
+  const together = [await create(queue), await create({ ...queue, identity: namesake })];
   const runs = together.map((worker) => worker.run());
-  await expect(Promise.race(runs)).rejects.toMatchObject({ type: 'LedgerNotShared' });
+  await expect(Promise.race(runs)).rejects.toMatchObject({
+    type: 'LedgerNotShared',
+    message: expect.stringContaining('(machine other)') as string,
+  });
   for (const worker of together) worker.shutdown();
   await Promise.allSettled(runs);
   for (const connection of connections) await connection.close();

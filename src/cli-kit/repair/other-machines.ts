@@ -1,7 +1,6 @@
 /** Finds workers of a team that run, or have run, on other machines. */
-import { hostname } from 'node:os';
 import type { Client } from '@temporalio/client';
-import { QUEUE_TYPES } from '../../client/deployment/queue';
+import { QUEUE_TYPES, formatMachine, isOnThisMachine, parseIdentity } from '../../client/deployment/queue';
 import { readEvents } from './raw-workflows';
 
 /** The first worker of a workflow appears within this number of events, unless many signals came first. */
@@ -38,6 +37,8 @@ async function readFirstWorker(client: Client, id: string): Promise<string | und
 
 /** An identity that names no host counts as another machine. */
 function otherMachines(identities: readonly string[]): string[] {
-  const hosts = identities.map((identity) => /^\d+@([^/ ]+)/.exec(identity)?.[1] ?? identity);
-  return [...new Set(hosts)].filter((host) => host !== hostname()).sort();
+  const machines = identities.map(
+    (identity) => parseIdentity(identity) ?? { host: /^\d+@([^/ ]+)/.exec(identity)?.[1] ?? identity },
+  );
+  return [...new Set(machines.filter((machine) => !isOnThisMachine(machine)).map(formatMachine))].sort();
 }

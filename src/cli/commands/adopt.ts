@@ -4,6 +4,7 @@ import { EXIT } from '../../cli-kit/exit';
 import { type CommonFlags, withCommonOptions } from '../../cli-kit/options/connection-options';
 import type { Output } from '../../cli-kit/output';
 import { openSession } from '../../cli-kit/session';
+import { listPools } from '../../client/deployment/active-workers';
 import { ADOPTED_FIELDS, type AdoptedField } from '../../client/team-record/adopt';
 import { formatTeamRecord } from '../../client/team-record/team-record';
 import { CadreError } from '../../core/errors/failures';
@@ -14,7 +15,7 @@ interface AdoptFlags extends CommonFlags {
 
 const CONSEQUENCES: Readonly<Record<AdoptedField, string>> = {
   store:
-    'The team then uses the store of this process, without the chats, memories and files of the earlier one.',
+    'Stop the workers first. The team then uses the store of this process, without the chats, memories and files of the earlier one.',
   encryption: 'If this process has no key, processes without a key may then write clear text.',
   generation: 'The next worker then sets its own generation. An older release may not read newer data.',
 };
@@ -34,8 +35,8 @@ async function runAdopt(parts: readonly AdoptedField[], flags: AdoptFlags, outpu
   if (flags.yes && parts.length === 0)
     throw new CadreError('InputInvalid', '--yes needs the parts to change: store, encryption or generation');
   await using session = await openSession(flags);
-  const { client } = session;
-  const adoption = await client.adopt({ confirm: flags.yes ? parts : [] });
+  const { client, config } = session;
+  const adoption = await client.adopt(flags.yes ? { confirm: parts, pools: listPools(config.agents) } : {});
   const { record, adopted, differences } = adoption;
   if (adopted.length > 0) output.confirm(`Changed: ${adopted.join(', ')}. Restart the workers.`);
   else if (flags.yes) output.line('Nothing was changed.');

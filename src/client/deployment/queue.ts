@@ -1,11 +1,11 @@
-import { hostname } from 'node:os';
 import type { Client } from '@temporalio/client';
 import { temporal } from '@temporalio/proto';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { tsToMs } from '../../core/time/sdk-time';
+import { describeMachine } from '../../util/machine';
 
 /** Maximum time in ms since the last poll of a running worker. A long poll lasts a minute. */
-const POLLER_MAXIMUM_AGE = 70_000;
+export const POLLER_MAXIMUM_AGE = 70_000;
 
 export const QUEUE_TYPES = {
   workflow: temporal.api.enums.v1.TaskQueueType.TASK_QUEUE_TYPE_WORKFLOW,
@@ -85,7 +85,23 @@ export async function livePollers(client: Client, queue: string): Promise<Poller
 /** Returns true for a worker on this machine whose process has ended. */
 export function isGone(identity: string): boolean {
   const parsed = parseIdentity(identity);
-  return parsed !== undefined && parsed.host === hostname() && !isAlive(parsed.pid);
+  if (parsed === undefined || !isOnThisMachine(parsed)) return false;
+  const { processTable, host, pid } = parsed;
+  // An earlier release names only its host, and many machines have the name `localhost`.
+  const isVisible =
+    processTable === undefined ? host !== 'localhost' : processTable === describeMachine().processTable;
+  return isVisible && !isAlive(pid);
+}
+
+/** Compares the host name, and the machine's id if the worker has one. */
+export function isOnThisMachine({ host, machine }: Pick<WorkerIdentity, 'host' | 'machine'>): boolean {
+  const here = describeMachine();
+  return host === here.host && (machine === undefined || machine === here.machine);
+}
+
+/** Returns the name of another machine for messages. It has the id if this machine has the same host name. */
+export function formatMachine({ host, machine }: Pick<WorkerIdentity, 'host' | 'machine'>): string {
+  return host === describeMachine().host ? `${host} (machine ${machine})` : host;
 }
 
 /** Suffix of a worker's identity on the leader's queue, if the worker makes decisions without an election. */
@@ -97,23 +113,56 @@ export function workerOf({ identity }: Pick<Poller, 'identity'>): string {
 }
 
 /** The parts of a Cadre worker's identity. */
-interface WorkerIdentity {
+export interface WorkerIdentity {
   readonly pid: number;
   readonly host: string;
   readonly build: string;
+  /** Id of the worker's machine. Absent for workers up to version 0.8.0, like the next three parts. */
+  readonly machine?: string;
+  /** Id of the table in which `pid` is valid. */
+  readonly processTable?: string;
+  /** Start of the id of the worker's store. Absent if the worker ignores the team's record. */
+  readonly store?: string;
+  /** Present if `cadre dev` replaces the worker after each change. */
+  readonly isDev?: true;
   /** Hash of the worker's agents. Absent for workers of version 0.1.0. */
   readonly team?: string;
   /** Absent for workers up to version 0.7.0. */
   readonly generation?: number;
 }
 
-/** Parses the identity of a Cadre worker, `pid@host/build/team/gGENERATION`. Returns undefined for other workers. */
+/**
+ * Returns `pid@host/build:mMACHINE:pTABLE:sSTORE/team/gGENERATION`. New parts belong behind the build, because version
+ * 0.8.0 must still read the host, the team and the generation.
+ */
+export function formatIdentity(parts: WorkerIdentity): string {
+  const { pid, host, build, machine, processTable, store, isDev, team, generation } = parts;
+  const tags = [machine && `m${machine}`, processTable && `p${processTable}`, store && `s${store}`];
+  const tagged = [build, ...tags, isDev && 'dev'].filter(Boolean).join(':');
+  return `${pid}@${host}/${tagged}/${team}/g${generation}`;
+}
+
+/** Parses the identity of a Cadre worker of any release. Returns undefined for other workers. */
 export function parseIdentity(identity: string): WorkerIdentity | undefined {
-  const [, pid, host, build, team, digits] =
+  const [, pid, host, tagged, team, digits] =
     /^(\d+)@([^/]*)\/([^/]+)(?:\/(.+?)(?:\/g(\d+))?)?$/.exec(workerOf({ identity })) ?? [];
-  if (pid === undefined || host === undefined || build === undefined) return undefined;
-  const generation = digits === undefined ? undefined : Number(digits);
-  return { pid: Number(pid), host, build, ...omitUndefined({ team, generation }) };
+  if (pid === undefined || host === undefined || tagged === undefined) return undefined;
+  const [build = '', ...tags] = tagged.split(':');
+  const readTag = (letter: string): string | undefined => tags.find((tag) => tag[0] === letter)?.slice(1);
+  const optional = {
+    machine: readTag('m'),
+    processTable: readTag('p'),
+    store: readTag('s'),
+    isDev: tags.includes('dev') || undefined,
+    team,
+    generation: digits === undefined ? undefined : Number(digits),
+  };
+  return { pid: Number(pid), host, build, ...omitUndefined(optional) };
+}
+
+/** Returns the part of a store's id that an identity carries. */
+export function shortenStoreId(id: string): string {
+  return id.replace(/\W/g, '').slice(0, 8);
 }
 
 function isAlive(pid: number): boolean {

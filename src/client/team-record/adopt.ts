@@ -5,8 +5,10 @@ import { omitUndefined } from '../../core/values/omit-undefined';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { ensureStoreId } from '../../storage/store-id';
 import { refuseUnknownOptions } from '../../core/errors/ignored-options';
+import { ActiveWorkers } from '../deployment/active-workers';
 import { keyringOf } from '../extensions/extend-client';
 import { CachedRecord } from './cached-record';
+import { refuseOtherStores } from './other-stores';
 import { compareGeneration, compareKey, compareStore } from './refusals';
 import { type TeamRecord, changeTeamRecord, readTeamRecord } from './team-record';
 
@@ -21,6 +23,8 @@ export interface AdoptOptions {
    * only if this client has a key. `generation` is cleared, so the next worker sets its own. Default: no change.
    */
   readonly confirm?: readonly AdoptedField[];
+  /** Pools whose workers must also have stopped before the store changes. Default: none, because the server does not list them. */
+  readonly pools?: readonly string[];
 }
 
 export interface Adoption {
@@ -32,22 +36,28 @@ export interface Adoption {
   readonly differences: readonly { readonly field: AdoptedField; readonly message: string }[];
 }
 
-/** Throws InputInvalid. */
+/** Throws InputInvalid. Throws StoreMismatch if `store` is confirmed while a worker with another store runs. */
 export async function adopt(
   client: Client,
   cadre: string,
   artifacts: ArtifactStore,
   options: AdoptOptions,
 ): Promise<Adoption> {
-  refuseUnknownOptions('client.adopt', options, { confirm: true });
-  const { confirm = [] } = options;
+  refuseUnknownOptions('client.adopt', options, { confirm: true, pools: true });
+  const { confirm = [], pools = [] } = options;
   if (!Array.isArray(confirm) || !confirm.every((field: AdoptedField) => ADOPTED_FIELDS.includes(field)))
     throw inputInvalid('`confirm`', 'a list of "store", "encryption" and "generation"', confirm);
+  if (!Array.isArray(pools) || !pools.every((pool) => typeof pool === 'string'))
+    throw inputInvalid('`pools`', 'a list of names', pools);
+  const adoptStore = async (record: TeamRecord | undefined): Promise<string> => {
+    await refuseOtherStores(new ActiveWorkers(client, cadre, pools), record, artifacts);
+    return ensureStoreId(artifacts);
+  };
   const before = await readTeamRecord(client, cadre);
   if (before === undefined) {
     if (!confirm.includes('store')) return { adopted: [], differences: [] };
     // The first worker accepts a store that has an id.
-    await ensureStoreId(artifacts);
+    await adoptStore(undefined);
     return { adopted: ['store'], differences: [] };
   }
   const hasKey = keyringOf(client) !== undefined;
@@ -55,7 +65,7 @@ export async function adopt(
     const { generation, ...others } = current;
     return {
       ...others,
-      ...(confirm.includes('store') && { store: await ensureStoreId(artifacts) }),
+      ...(confirm.includes('store') && { store: await adoptStore(current) }),
       ...(confirm.includes('encryption') && { encrypted: hasKey }),
       ...(!confirm.includes('generation') && omitUndefined({ generation })),
     };

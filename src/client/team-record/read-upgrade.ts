@@ -22,7 +22,8 @@ const NOT_BEGUN: Upgrade = { endedAt: Infinity, startsEarlierTasks: true };
 export async function readUpgrade(client: Client, cadre: string): Promise<Upgrade | undefined> {
   const described = await describeTeamRecord(client, cadre);
   if (described === undefined) return undefined;
-  const { record, createdAt } = described;
+  const { record } = described;
+  const createdAt = record?.firstCreatedAt ?? described.createdAt;
   if (record === undefined || createdAt === undefined) return NOT_BEGUN;
   if (record.generation !== undefined)
     return { endedAt: record.tookOverAt ?? createdAt, startsEarlierTasks: false };

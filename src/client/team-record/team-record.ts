@@ -12,7 +12,8 @@ import { CadreError } from '../../core/errors/failures';
 import { msToTs, tsToMs } from '../../core/time/sdk-time';
 import { isRecord } from '../../core/values/json';
 import { pause } from '../../util/waiting';
-import { GRPC_STATUS, hasStatus } from '../connection/grpc-status';
+import { GRPC_STATUS, answers, hasStatus } from '../connection/grpc-status';
+import { ServerError } from '../connection/server-error';
 
 /** The facts on which all workers and clients of a team must agree. */
 export interface TeamRecord {
@@ -32,6 +33,11 @@ export interface TeamRecord {
    * @internal
    */
   readonly hadUnversionedWorkers?: true;
+  /**
+   * Time of the team's first record in ms since 1970, if this one replaces a deleted record.
+   * @internal
+   */
+  readonly firstCreatedAt?: number;
 }
 
 interface Described {
@@ -62,7 +68,7 @@ export async function readTeamRecord(client: Client, cadre: string): Promise<Tea
 export async function changeTeamRecord(
   client: Client,
   cadre: string,
-  change: (record: TeamRecord | undefined) => Promise<TeamRecord>,
+  change: (record: TeamRecord | undefined, createdAt?: number) => Promise<TeamRecord>,
 ): Promise<TeamRecord | undefined> {
   const { workflowService, options } = client;
   const target = {
@@ -74,8 +80,8 @@ export async function changeTeamRecord(
     if (writes > 1) await pause(WRITE_PAUSE, undefined);
     const described = await describeTeamRecord(client, cadre);
     if (described === undefined) return undefined;
-    const { record, conflictToken } = described;
-    const changed = await change(record);
+    const { record, conflictToken, createdAt } = described;
+    const changed = await change(record, createdAt);
     if (isDeepStrictEqual({ ...changed }, { ...record })) return changed;
     const request = { ...target, requestId: randomUUID(), schedule: toSchedule(cadre, changed) };
     try {
@@ -109,8 +115,26 @@ export async function describeTeamRecord(client: Client, cadre: string): Promise
   } catch (error) {
     if (hasStatus(error, GRPC_STATUS.notFound)) return {};
     if (hasStatus(error, GRPC_STATUS.unimplemented)) return undefined;
-    throw error;
+    throw await explainFailedRead(client, request.scheduleId, error);
   }
+}
+
+/** Workflows run without schedules, so a server can answer all requests but this one. */
+async function explainFailedRead(client: Client, id: string, cause: unknown): Promise<unknown> {
+  const schedule = `the schedule "${id}", which holds the team's record`;
+  if (
+    hasStatus(cause, GRPC_STATUS.permissionDenied) &&
+    /Schedules are (disabled|not allowed)/.test(String(cause))
+  ) {
+    const message = `The namespace "${client.options.namespace}" does not allow schedules, but Cadre needs ${schedule}`;
+    const fix = "Set `frontend.enableSchedules` to true in Temporal's dynamic configuration.";
+    return new ServerError('AccessDenied', message, { cause, fix });
+  }
+  if (!hasStatus(cause, GRPC_STATUS.deadlineExceeded) || !(await answers(client))) return cause;
+  return new ServerError('ServerUnreachable', `Temporal answers, but has not described ${schedule}`, {
+    cause,
+    fix: "Temporal's own worker service answers for schedules. Check that it runs, and that `worker.enableScheduler` is true.",
+  });
 }
 
 /** The record is the input of the action, because pausing and unpausing a schedule replace its note. */

@@ -1,10 +1,15 @@
 /** Checks that the buckets of a worker honour conditional writes. Some S3 servers ignore them, and some refuse them all. */
 import { CadreError, isCadreError } from '../../core/errors/failures';
+import { outageOf } from '../../core/errors/store-outage';
+import { pause } from '../../util/waiting';
 import type { ArtifactStore } from '../artifact-store';
 import { lacksCredentials } from './aws-credentials';
 import type { EffectLedger } from '../ledger/effect-ledger';
 import { S3ArtifactStore } from './s3-artifact-store';
 import { S3Ledger } from './s3-ledger';
+
+/** Pause in ms before the next check of a bucket that is down. */
+const RETRY_PAUSE = 2000;
 
 /** A bucket that could not be checked, such as during an outage. */
 export interface UncheckedBucket {
@@ -27,14 +32,39 @@ export async function checkBuckets({ artifacts, ledger }: Stores): Promise<Unche
   return (await Promise.all([...distinct.values()].map(checkStore))).flat();
 }
 
-/**
- * Checks the buckets of a starting worker, and warns of those that cannot be reached. Throws as {@link checkBuckets}
- * does, and ArtifactsUnavailable or LedgerUnavailable if there are no credentials.
- */
-export async function warnOfBuckets(stores: Stores, logger: { warn(message: string): void }): Promise<void> {
-  for (const { message, error } of await checkBuckets(stores)) {
-    if (lacksCredentials(error.cause)) throw error;
-    logger.warn(message);
+/** The check of a starting worker's buckets. The worker takes no work before it has passed. */
+export class StartingBucketCheck {
+  private outage: string | undefined;
+
+  constructor(
+    private readonly stores: Stores,
+    private readonly log: { warn(message: string): void; error(message: string): void },
+  ) {}
+
+  /** False if a bucket was down at the last check. */
+  get hasPassed(): boolean {
+    return this.outage === undefined;
+  }
+
+  /**
+   * Throws as {@link checkBuckets} does, and ArtifactsUnavailable or LedgerUnavailable if there are no credentials. A
+   * refused permission only causes a warning, because a policy may allow just the folders that the team uses.
+   */
+  async run(): Promise<void> {
+    const unchecked = await checkBuckets(this.stores);
+    for (const { error } of unchecked) if (lacksCredentials(error.cause)) throw error;
+    this.outage = unchecked.find(({ error }) => outageOf(error) !== undefined)?.error.message;
+    if (this.hasPassed) for (const { message } of unchecked) this.log.warn(message);
+  }
+
+  /** Repeats a check that has met an outage, until it passes or `signal` aborts. */
+  async finish(signal: AbortSignal): Promise<void> {
+    for (let tries = 0; !this.hasPassed && !signal.aborted; tries += 1) {
+      if (tries === 1)
+        this.log.error(`The worker takes no work until it has checked its bucket. ${this.outage}`);
+      if (tries > 0) await pause(RETRY_PAUSE, signal);
+      if (!signal.aborted) await this.run();
+    }
   }
 }
 

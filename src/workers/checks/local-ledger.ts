@@ -2,9 +2,8 @@
  * Checks that all workers share the ledger. Workers on other machines cannot reach a ledger in a local file,
  * so an effect that is retried there would happen twice.
  */
-import { hostname } from 'node:os';
 import type { Client } from '@temporalio/client';
-import { describeQueue, parseIdentity } from '../../client/deployment/queue';
+import { describeQueue, formatMachine, isOnThisMachine, parseIdentity } from '../../client/deployment/queue';
 import { CadreError } from '../../core/errors/failures';
 import type { EffectLedger } from '../../storage/ledger/effect-ledger';
 import { FileLedger } from '../../storage/ledger/file-ledger';
@@ -15,10 +14,10 @@ import { pause } from '../../util/waiting';
  * Returns an empty list if the server does not report pollers.
  */
 export async function otherHosts(client: Client, queues: readonly string[], own?: string): Promise<string[]> {
-  const hosts = (await identities(client, queues)).flatMap((identity) =>
-    identity === own ? [] : (parseIdentity(identity)?.host ?? []),
+  const workers = (await identities(client, queues)).flatMap((identity) =>
+    identity === own ? [] : (parseIdentity(identity) ?? []),
   );
-  return [...new Set(hosts)].filter((host) => host !== hostname()).sort();
+  return [...new Set(workers.filter((worker) => !isOnThisMachine(worker)).map(formatMachine))].sort();
 }
 
 async function identities(client: Client, queues: readonly string[]): Promise<string[]> {

@@ -187,3 +187,25 @@ test('a team that starts with worker versions has no earlier names, also after a
   expect(await (await startForTenant()).result()).toEqual([]);
   expect(await stage.client().knowledge.listUnmigrated()).toEqual([]);
 });
+
+test.each([
+  ['without a version', () => startTeam()],
+  ['with a version', () => startVersion('first').then(() => makeCurrent('first'))],
+])('a record that a worker %s writes again is no upgrade', async (_, start) => {
+  await start();
+  await addInvoice(Date.now());
+  await stage.stopWorkers();
+  await stage.deleteRecord();
+  await start();
+  expect(await stage.client().knowledge.listUnmigrated()).toEqual([]);
+});
+
+test('a record that is written again keeps the end of a real upgrade', async () => {
+  const writtenAt = await withOldWorker(async () => void (await startTeam()));
+  await addInvoice(writtenAt);
+  await addInvoice(Date.now(), 'later');
+  await stage.stopWorkers();
+  await stage.deleteRecord();
+  await startTeam();
+  expect(await stage.client().knowledge.listUnmigrated()).toEqual(['paid']);
+});

@@ -15,7 +15,10 @@ const OUTDATED = { type: 'ReleaseOutdated' };
 let other: ChildProcess;
 
 beforeEach(() => void (other = spawn('cat')));
-afterEach(() => void other.kill());
+afterEach(() => {
+  other.kill();
+  jest.restoreAllMocks();
+});
 
 async function listPollers(queue = poolQueue(stage.cadre, 'gpu')): Promise<string[]> {
   return (await describeQueue(stage.temporal, queue, 'activity')).pollers.map(({ identity }) => identity);
@@ -48,6 +51,39 @@ test('a new worker reports ready, and polls only after the older worker of a poo
   await until(async () => (await listPollers()).includes(worker.identity));
   expect(await stage.record()).toMatchObject({ generation: GENERATION });
   expect(parseIdentity(worker.identity)).toMatchObject({ generation: GENERATION });
+});
+
+describe('an older worker that runs a step, and whose polls the new worker does not see,', () => {
+  const OLDER = '1@elsewhere/0.7.0+abc/team';
+  const unknownPool = (): string => poolQueue(stage.cadre, 'removed');
+
+  test.each([
+    ['the team', ''],
+    ['the app on another queue', '-app'],
+  ])('delays the takeover until the step has ended, in a workflow of %s', async (_, suffix) => {
+    const complete = await stage.beginActivity(OLDER, unknownPool(), `${stage.cadre}${suffix}`);
+    const reason = new Promise((resolve) => void stage.startWorker({}, resolve));
+    expect(await Promise.race([reason, until(async () => (await listPollers()).length > 0)])).toContain(
+      OLDER,
+    );
+    expect(await stage.record()).not.toHaveProperty('generation');
+    await complete();
+    await until(async () => (await stage.record())?.generation === GENERATION);
+  });
+
+  test('does not delay it after 70 s without a heartbeat', async () => {
+    await stage.beginActivity(OLDER, unknownPool());
+    const now = Date.now.bind(Date);
+    jest.spyOn(Date, 'now').mockImplementation(() => now() + 71_000);
+    await stage.startWorker();
+    expect(await stage.record()).toMatchObject({ generation: GENERATION });
+  });
+
+  test('does not delay it if the step belongs to another team', async () => {
+    await stage.beginActivity(OLDER, `${stage.cadre}-other`, `${stage.cadre}-app`);
+    await stage.startWorker();
+    expect(await stage.record()).toMatchObject({ generation: GENERATION });
+  });
 });
 
 test('a waiting worker stops on request, and ends if a newer release takes the team', async () => {

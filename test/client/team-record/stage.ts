@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { Client } from '@temporalio/client';
+import { temporal as proto } from '@temporalio/proto';
 import { NativeConnection } from '@temporalio/worker';
 import { CadreClient, type CadreClientOptions } from '../../../src/assembly/cadre-client';
 import { CadreWorker } from '../../../src/assembly/cadre-worker';
@@ -8,12 +9,16 @@ import {
   type TeamRecord,
   changeTeamRecord,
   readTeamRecord,
+  teamRecordId,
 } from '../../../src/client/team-record/team-record';
+import { describeQueue } from '../../../src/client/deployment/queue';
+import { msToTs } from '../../../src/core/time/sdk-time';
 import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { installRuntime } from '../../../src/workers/runtime';
 import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { agent } from '../../support/agents';
+import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
@@ -90,6 +95,60 @@ export class RecordStage {
 
   record(): Promise<TeamRecord | undefined> {
     return readTeamRecord(this.temporal, this.cadre);
+  }
+
+  async deleteRecord(): Promise<void> {
+    await this.temporal.schedule.getHandle(teamRecordId(this.cadre)).delete();
+    await until(async () => (await this.record()) === undefined);
+  }
+
+  async waitForPoll({ identity }: Pick<CadreWorker, 'identity'>, queue = this.cadre): Promise<void> {
+    await until(async () => {
+      const { pollers } = await describeQueue(this.temporal, queue, 'activity');
+      return pollers.some((poller) => poller.identity === identity);
+    });
+  }
+
+  /**
+   * Takes an activity of `queue` as the worker `identity`, for a workflow on `workflowQueue`. Returns a function that
+   * completes the activity.
+   */
+  async beginActivity(
+    identity: string,
+    queue: string,
+    workflowQueue = this.cadre,
+  ): Promise<() => Promise<unknown>> {
+    const { workflow, workflowService, options } = this.temporal;
+    const { namespace } = options;
+    const workflowId = `${this.cadre}-busy`;
+    await workflow.start('busy', { workflowId, taskQueue: workflowQueue });
+    const deadline = Date.now() + 60_000;
+    const task = await this.temporal.withDeadline(deadline, () =>
+      workflowService.pollWorkflowTaskQueue({ namespace, taskQueue: { name: workflowQueue } }),
+    );
+    const command = {
+      commandType: proto.api.enums.v1.CommandType.COMMAND_TYPE_SCHEDULE_ACTIVITY_TASK,
+      scheduleActivityTaskCommandAttributes: {
+        activityId: 'step',
+        activityType: { name: 'clerk' },
+        taskQueue: { name: queue },
+        startToCloseTimeout: msToTs(3_600_000),
+      },
+    };
+    await workflowService.respondWorkflowTaskCompleted({
+      namespace,
+      taskToken: task.taskToken,
+      commands: [command],
+    });
+    const { taskToken } = await this.temporal.withDeadline(deadline, () =>
+      workflowService.pollActivityTaskQueue({
+        namespace,
+        identity,
+        taskQueue: { name: queue },
+      }),
+    );
+    await until(async () => (await workflow.count(`WorkflowId = "${workflowId}"`)).count > 0);
+    return () => workflowService.respondActivityTaskCompleted({ namespace, identity, taskToken });
   }
 
   /** Changes an existing record, as a worker of another release would. */

@@ -1,9 +1,14 @@
 // The record of a team refuses workers and clients with another store, or without the key.
+import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync } from 'node:fs';
+import { checkTeamRecord } from '../../../src/cli/commands/doctor/team-record';
+import { formatIdentity } from '../../../src/client/deployment/queue';
 import { changeTeamRecord, teamRecordId } from '../../../src/client/team-record/team-record';
+import { poolQueue } from '../../../src/core/naming/names';
 import { GENERATION } from '../../../src/core/team/generation';
 import { openArtifacts } from '../../../src/storage/open-artifacts';
 import { readStoreId } from '../../../src/storage/store-id';
+import { describeWorker } from '../../../src/workers/build-id';
 import { step } from '../../support/agents';
 import { until } from '../../support/cli';
 import { NEW_KEY, OLD_KEY } from '../../support/encryption';
@@ -101,7 +106,10 @@ describe('the store', () => {
   });
 
   test('an adoption needs a confirmation, and then refuses the earlier store', async () => {
-    await stage.startWorker();
+    const { pid } = spawnSync('true');
+    await stage.waitForPoll(
+      await stage.startWorker({ identity: formatIdentity({ ...describeWorker([]), pid }) }),
+    );
     await stage.stopWorkers();
     const artifacts = stage.store('second');
     const client = stage.client({ artifacts });
@@ -112,6 +120,65 @@ describe('the store', () => {
     await expect(client.artifacts.put(DATA)).resolves.toBeDefined();
     await expect(stage.startWorker()).rejects.toMatchObject(MISMATCH);
     await expect(stage.startWorker({ artifacts })).resolves.toBeDefined();
+  });
+
+  test.each([
+    ['its store in its identity', {}],
+    ['the identity of 0.8.0', { identity: '1@elsewhere/0.8.0+abc/team/g2' }],
+    ['an identity from the app', { identity: 'billing' }],
+    ['a version', { deployment: { name: 'shop', buildId: 'one' } }],
+    ['only a pool', { serve: ['gpu'] }],
+  ])('an adoption is refused and writes nothing while a worker with %s polls', async (_, options) => {
+    const worker = await stage.startWorker(options);
+    await stage.waitForPoll(worker, poolQueue(stage.cadre, 'gpu'));
+    const before = await stage.record();
+    const artifacts = stage.store('second');
+    const adoption = { confirm: ['store'], pools: ['gpu'] } as const;
+    await expect(stage.client({ artifacts }).adopt(adoption)).rejects.toMatchObject({
+      ...MISMATCH,
+      message: expect.stringContaining(worker.identity),
+    });
+    expect(existsSync(artifacts.folder)).toBe(false);
+    expect(await stage.client().adopt(adoption)).toMatchObject({ record: before, adopted: [] });
+  });
+
+  test('an adoption is refused while a worker that does not poll runs a step', async () => {
+    await stage.startWorker({
+      identity: formatIdentity({ ...describeWorker([]), pid: spawnSync('true').pid }),
+    });
+    await stage.stopWorkers();
+    await stage.beginActivity('1@elsewhere/0.8.0+abc/team/g2', poolQueue(stage.cadre, 'gpu'));
+    const client = stage.client({ artifacts: stage.store('second') });
+    await expect(client.adopt({ confirm: ['store'] })).rejects.toThrow('1@elsewhere');
+  });
+
+  test('only a worker with the store of the running one replaces a deleted record', async () => {
+    await stage.waitForPoll(await stage.startWorker({ roles: ['workflows', 'agents'] }));
+    const { store } = (await stage.record()) ?? {};
+    await stage.deleteRecord();
+    const findings: unknown[] = [];
+    await until(async () => {
+      await checkTeamRecord(stage.temporal, stage.cadre, stage.store(), (one) => findings.push(one));
+      return findings.length > 0;
+    });
+    expect(findings).toMatchObject([{ kind: 'warning', message: expect.stringContaining('is gone') }]);
+    const artifacts = stage.store('empty');
+    await expect(stage.startWorker({ artifacts })).rejects.toMatchObject(MISMATCH);
+    await expect(stage.client({ artifacts }).adopt({ confirm: ['store'] })).rejects.toMatchObject(MISMATCH);
+    expect(existsSync(artifacts.folder)).toBe(false);
+    // One connection cannot have two such workers. Temporal still lists the first one.
+    await stage.stopWorkers();
+    await stage.startWorker();
+    expect(await stage.record()).toMatchObject({ store });
+  });
+
+  test('a poller without a store does not block the first record', async () => {
+    await stage.waitForPoll(
+      await stage.startWorker({ ignoresRecord: true, artifacts: stage.store('other') }),
+    );
+    await stage.stopWorkers();
+    await stage.startWorker();
+    expect(await stage.record()).toMatchObject({ store: await readStoreId(stage.store()) });
   });
 
   test('a worker refuses the default folder if Temporal is on another machine', async () => {

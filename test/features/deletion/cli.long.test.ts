@@ -48,5 +48,6 @@ test('a deleted thread and a pruned task leave no file in the artifact store', a
   expect(stderr).toContain('Saved knowledge stays');
   expect(filesIn(stage.artifacts).filter((name) => !name.includes('knowledge/'))).toEqual([
     join(stage.artifacts, 'store-id'),
+    expect.stringContaining('team-records/'),
   ]);
 }, 600_000);

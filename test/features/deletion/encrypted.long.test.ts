@@ -106,7 +106,7 @@ const needsContext: PayloadCodec = {
     for (const id of [...ids, turn.id]) expect(await stage.exists(id)).toBe(false);
     const reported = deletions.flatMap(({ kept }) => kept.filter(({ what }) => what === 'artifacts'));
     expect(deletions[1]?.kept).toMatchObject([{ what: 'tombstones' }]);
-    const left = filesIn(artifacts.folder).filter((file) => !file.endsWith('/store-id'));
+    const left = filesIn(artifacts.folder).filter((file) => !/\/(store-id|team-records\/\w+)$/.test(file));
     expect(left).toHaveLength(reported.flatMap(({ names }) => names).length);
   }, 600_000);
 });

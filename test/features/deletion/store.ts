@@ -1,7 +1,11 @@
 import { STORE_ID_RECORD } from '../../../src/storage/store-id';
 import { MemoryArtifacts } from '../../../src/testing/memory-artifacts';
+import { RECORD_TIMES_FOLDER } from '../../../src/workers/admission/record-times';
 
-/** Removes the records of a folder one by one, like a bucket. Its id is not in `contents`, which tests clear and list. */
+/**
+ * Removes the records of a folder one by one, like a bucket. Its id and the times of the team's record are not in
+ * `contents`, which tests clear and list.
+ */
 export class Store extends MemoryArtifacts {
   isReversed = false;
 
@@ -13,6 +17,7 @@ export class Store extends MemoryArtifacts {
   }
 
   override async recall(name: string) {
+    if (name.startsWith(RECORD_TIMES_FOLDER)) return Buffer.from('{}');
     return name === STORE_ID_RECORD ? Buffer.from('deletions') : super.recall(name);
   }
 

@@ -27,7 +27,7 @@ export async function serveProject(
   reportModules(config);
   // A plugin may change the settings of a thread.
   const options = { ...flags, grace: DEFAULT_GRACE, ...(config.plugins === undefined && { threads }) };
-  await openWorker(options, config, output, async ({ worker, at, temporal }) => {
+  await openWorker({ ...options, isDev: true }, config, output, async ({ worker, at, temporal }) => {
     const client = createClient(temporal, config, flags);
     const page = await openPage({ client, config, at }, { ...access, port: 0 });
     reportReady(worker, config, at.address, output, page.link());

@@ -1,27 +1,18 @@
 import type { Client } from '@temporalio/client';
-import { describeQueue, isGone, workerOf } from '../../../client/deployment/queue';
+import { ActiveWorkers, LISTED_AFTER_STOP, listPools } from '../../../client/deployment/active-workers';
 import { CadreError } from '../../../core/errors/failures';
-import { agentQueue, candidatesQueue, leaderQueue, taskQueue } from '../../../core/naming/names';
 
 interface Team {
   readonly cadre: string;
   readonly agents: readonly { readonly pool?: string | undefined }[];
 }
 
-/** Throws MoveRefused if a worker of any role or pool polls for the team. */
+/** Throws MoveRefused if a worker of any role or pool serves the team. */
 export async function checkStopped(client: Client, { cadre, agents }: Team): Promise<void> {
-  const pools = agents.map((agent) => agentQueue(cadre, agent));
-  const queues = new Set([taskQueue(cadre), leaderQueue(cadre), candidatesQueue(cadre), ...pools]);
-  const described = await Promise.all([
-    describeQueue(client, taskQueue(cadre), 'workflow'),
-    ...[...queues].map((queue) => describeQueue(client, queue, 'activity')),
-  ]);
-  const workers = new Set(
-    described.flatMap(({ pollers }) => pollers.map(workerOf)).filter((one) => !isGone(one)),
-  );
-  if (workers.size === 0) return;
+  const workers = await new ActiveWorkers(client, cadre, listPools(agents)).find(() => true);
+  if (workers.length === 0) return;
   throw new CadreError(
     'MoveRefused',
-    `Workers of "${cadre}" still poll: ${[...workers].join(', ')}. Stop them. A worker on another machine counts for 70 s after its last poll`,
+    `Workers of "${cadre}" still poll: ${workers.join(', ')}. Stop them. ${LISTED_AFTER_STOP}`,
   );
 }

@@ -49,6 +49,19 @@ test('a worker does not start on a bucket that refuses a correct If-Match, and t
   expect(doctor.stdout).toMatch(/✗ ledger +.* refuses writes with a correct If-Match header/);
 });
 
+test('a worker checks a bucket that was down at its start, before it takes work', async () => {
+  writeProfile();
+  s3.mishaps.push(...Array.from({ length: 1000 }, () => ({ kind: 'cut', done: false }) as const));
+  const worker = cli.start(['worker', '--role', 'agents', '--metrics', '127.0.0.1:0'], bucket);
+  // The worker prints this line after the first check.
+  await worker.says(/Serving \/metrics/);
+  s3.mishaps.length = 0;
+  const { code, stdout, stderr } = await worker.ended;
+  expect(stdout + stderr).toMatch(UNSAFE);
+  expect(stdout).not.toContain('worker ready');
+  expect(code).not.toBe(0);
+});
+
 test('a worker does not start without credentials for its bucket', async () => {
   const { code, stdout, stderr } = await cli.run(['worker'], bucket);
   expect(stdout + stderr).toContain('found no AWS credentials');
