@@ -12,6 +12,7 @@ import type { Repair } from '../repair/repair';
 import { EventLines } from './event-lines';
 import { EXIT } from '../exit';
 import { onInterrupt, untilAborted } from '../interrupt';
+import { refuseOutdatedWorkers } from '../outdated-workers';
 import type { Output } from '../output';
 import { type WorkerNeeds, hasWorker, withWorker } from '../with-worker';
 import { warnWithoutWorker } from '../no-worker-warning';
@@ -100,6 +101,7 @@ export async function withTeam(
         return code;
       };
       if (flags.worker !== false) {
+        await refuseOutdatedWorkers(session);
         const setWorker = (own: CadreWorker | undefined) => void (worker = own);
         // In commands that only have `--no-worker`, `worker` is true by default.
         const isForced = repair !== undefined && flags.worker === true;

@@ -70,19 +70,25 @@ describe('cadre run', () => {
     expect(ended.stderr).toContain('worker already running');
   });
 
-  test.each([
-    ['does not mention a running worker with the same agents', 'cadre.config.js', false],
-    ['warns about a running worker with other agents', 'other.config.js', true],
-  ])('%s', async (_what, config, warns) => {
+  test('does not mention a running worker with the same agents', async () => {
+    const plan = team.plan('same', step('a', 'echo', { input: 1 }));
+    const { code, stdout } = await cli.run(['run', 'a goal', '--config', 'cadre.config.js', '--plan', plan]);
+    expect(code).toBe(0);
+    expect(stdout).not.toContain('has other');
+  });
+
+  test('starts nothing next to a local worker with other agents, unless it has --no-worker', async () => {
     cli.folder.write('other.config.js', 'module.exports = {};');
     const plan = team.plan('same', step('a', 'echo', { input: 1 }));
-    const { code, stdout } = await cli.run(['run', 'a goal', '--config', config, '--plan', plan]);
-    expect(code).toBe(0);
-    const warning = new RegExp(
-      `! ${worker.pid}@\\S+ has other agents or tasks than .*${config}, and will do the work`,
-    );
-    if (warns) expect(stdout).toMatch(warning);
-    else expect(stdout).not.toContain('has other');
+    const args = ['run', 'a goal', '--id', 'outdated', '--config', 'other.config.js', '--plan', plan];
+    const refused = await cli.run(args);
+    expect(refused).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining(`process ${worker.pid} on this machine has other agents or tasks`),
+    });
+    const { workflow } = (await cli.client()).temporal;
+    await expect(workflow.getHandle('outdated').describe()).rejects.toThrow(/not found/i);
+    expect(await cli.run([...args, '--no-worker'])).toMatchObject({ code: 0 });
   });
 
   test('with --follow and --json prints one event per line, then the result', async () => {
