@@ -27,7 +27,7 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?Z?)?|\b\d\d:\d\d:\d\d(?:\.\d+)?/g, 'TIME'],
   [/\b\d[\d,.]* ?(?:ms|s|min)\b(?: \d+ s\b)?/g, 'DURATION'],
   [/\b(?:127\.0\.0\.1|localhost):\d+/g, 'ADDRESS'],
-  [/\b\d+@[\w.-]+(?:\/[\w.+/-]+)?/g, 'WORKER'],
+  [/\b\d+@[\w.-]+(?:\/(?:[\w.+/-]|:\b)+)?/g, 'WORKER'],
   [/\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b|\b[0-9a-f]{6,}\b/g, 'ID'],
 ];
 
