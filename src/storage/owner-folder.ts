@@ -2,7 +2,7 @@
  * The folder with the records of one task or batch: `tasks/HASH/RUN`. Workers derive it from an idempotency key.
  * It lets a deletion find the records after Temporal has removed the history.
  */
-import type { ArtifactStore } from './artifact-store';
+import type { ArtifactStore, ListedRecord } from './artifact-store';
 import { digest } from '../util/digest';
 
 export const OWNERS_FOLDER = 'tasks';
@@ -16,6 +16,20 @@ export function canDelete(store: ArtifactStore): store is DeletingStore {
   return (['listRecords', 'removeRecords', 'removeRecord'] as const).every(
     (name) => store[name] !== undefined,
   );
+}
+
+export async function hasRecords(store: DeletingStore, folder: string): Promise<boolean> {
+  const records = store.listRecords(folder)[Symbol.asyncIterator]();
+  const { done } = await records.next();
+  await records.return?.();
+  return done !== true;
+}
+
+/** Returns the records of a folder, oldest first. */
+export async function listByAge(store: DeletingStore, folder: string): Promise<ListedRecord[]> {
+  const records: ListedRecord[] = [];
+  for await (const record of store.listRecords(folder)) records.push(record);
+  return records.sort((a, b) => a.writtenAt - b.writtenAt || a.name.localeCompare(b.name));
 }
 
 /** The task or batch that a root belongs to. */

@@ -131,7 +131,8 @@ function hashOf({ artifact }: Pick<ArtifactReference, 'artifact'>): string {
   return artifact.slice('sha256:'.length);
 }
 
-function unlessDamaged(error: unknown): undefined {
+/** For `catch`. Returns undefined if a record cannot be decrypted. */
+export function unlessDamaged(error: unknown): undefined {
   if (isCadreError(error) && error.type === 'DecryptionFailed') return undefined;
   throw error;
 }

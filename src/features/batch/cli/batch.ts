@@ -6,15 +6,17 @@ import type { Task } from '../../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../../activities/tasks/tasks-by-name';
 import type { BatchHandle, BatchOptions } from '../client';
 import { acceptsChanges, checkRowEncoding, checkedOptions, isFolder } from '../client/batch-options';
-import { type FoundBatch, findBatch } from '../client/find-batch';
+import { type FoundBatch, type LocalChecks, findBatch } from '../client/find-batch';
 import { type StartContext, startFound, stopForUpdate } from '../client/start-batch';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { PAUSE_ADVICE, formatRest } from '../format/batch-start';
 import { continueAdvice } from '../format/rows';
 import { checkRows, refuseWorkflow, viewOfTask } from '../worker/check-batch';
+import { refuseRepeatedWrite } from '../worker/refuse-repeated-writes';
+import { mayWrite } from '../worker/refuse-writes';
 import { teamHash } from '../../../workers/hashes/team-hash';
-import { checkFields } from './batch-fields';
+import { checkFields } from '../worker/check-fields';
 import { checkOnly, writeCheck } from './check';
 import { ENCODING_OPTION } from './encoding-option';
 import { StartOutput } from './start-output';
@@ -140,7 +142,7 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
   checkResultsPath(path);
   await checkWritable(path, file);
   const budget = flags.budget === undefined ? undefined : budgetOf(flags.budget);
-  const { tasks = [] } = await configOf(flags);
+  const { tasks = [], agents } = await configOf(flags);
   const task = tasks.find(({ name }) => name === flags.task);
   if (task !== undefined) refuseWorkflow(task);
   const { id, atOnce, retryFailed, update, rerunChanged, limit } = flags;
@@ -152,10 +154,15 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
     ...scopeOfFlags(flags),
     ...omitUndefined({ id, atOnce, budget, retryFailed, update, rerunChanged, limit }),
   });
+  const checks: LocalChecks | undefined = task && {
+    checkFields: () => checkFields(file, task, flags.encoding),
+    mayWrite: mayWrite(agents),
+    refuseRepeatedWrite: (row) => refuseRepeatedWrite(row, agents),
+  };
   let repaired: string | undefined;
   if (flags.worker !== false && acceptsChanges(options)) {
     const interrupt = onInterrupt(() => undefined);
-    repaired = await stopBeforeWorker(file, task, options, flags, output).finally(() => interrupt.release());
+    repaired = await stopBeforeWorker(checks, options, flags, output).finally(() => interrupt.release());
     if (interrupt.signal.aborted) return notStarted(output);
   }
   const ids = repaired === undefined ? [] : [repaired];
@@ -166,11 +173,7 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
       const { at } = session;
       // Other workers may have tasks that the configuration here does not have.
       if (session.worker() !== undefined) taskNamed(tasksByName(tasks), flags.task);
-      const found = await findBatch(
-        session.client,
-        options,
-        task && (() => checkFields(file, task, flags.encoding)),
-      );
+      const found = await findBatch(session.client, options, checks);
       const started = await start(session, found, task, options, output, signal);
       if (started === undefined) return notStarted(output);
       if (typeof started === 'string') return left(started, session, output);
@@ -205,19 +208,14 @@ function notStarted(output: Output): number {
  * Returns the id of the batch, unless it is new.
  */
 async function stopBeforeWorker(
-  file: string,
-  task: Task | undefined,
+  checks: LocalChecks | undefined,
   options: BatchOptions,
   flags: BatchFlags,
   output: Output,
 ): Promise<string | undefined> {
   const session = await openSessionWithServer(flags, output);
   try {
-    const found = await findBatch(
-      session.client,
-      options,
-      task && (() => checkFields(file, task, flags.encoding)),
-    );
+    const found = await findBatch(session.client, options, checks);
     await stopForUpdate(session.client, found);
     return found.known === undefined ? undefined : found.id;
   } finally {

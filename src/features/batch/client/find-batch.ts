@@ -1,11 +1,13 @@
 /** Stores the given rows, and finds the batch that they belong to. Starts nothing. */
 import { realpath } from 'node:fs/promises';
-import { type BatchInput, batchId, workKey } from '../core/batch';
+import { type BatchInput, type RepeatedRow, batchId, workKey } from '../core/batch';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch } from './batch-index';
 import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven, givenRanges } from './given-rows';
+import { findEqualRows } from './find-equal-rows';
 import { refuseRepeatedRows } from './refuse-repeated-rows';
 import { Upload } from '../../../storage/copies/upload';
 import { findLegacyBatch } from './earlier-ids/find-legacy-batch';
@@ -21,6 +23,19 @@ export interface FoundBatch extends GivenRows {
   readonly earlier?: string;
   /** Names under which later starts find the batch. */
   readonly names: readonly string[];
+  /** Present if later batches of the task are compared with this one. */
+  readonly isCompared?: boolean;
+  /** Replaces {@link BatchInput.repeats}. Absent if the rows were not compared. */
+  readonly repeats?: readonly RepeatedRow[];
+}
+
+/** Checks by a caller that has the definitions of the team. Otherwise a worker checks before the first row. */
+export interface LocalChecks {
+  /** Checks the fields of the rows. Returns warnings, or throws. */
+  checkFields(): Promise<readonly string[]>;
+  /** False if no agent of the team may write. */
+  readonly mayWrite: boolean;
+  refuseRepeatedWrite(row: RepeatedRow): void;
 }
 
 /** Returns the hash of the rows that a batch was given first. */
@@ -28,30 +43,50 @@ function firstRanges({ ranges, firstGiven, updated }: BatchInput): string {
   return (firstGiven ?? updated?.origin ?? ranges).artifact;
 }
 
-/** `verify`: a further check of the file, which returns warnings or throws. */
 export async function findBatch(
   client: BatchClient,
   options: BatchOptions,
-  verify?: () => Promise<readonly string[]>,
+  checks?: LocalChecks,
 ): Promise<FoundBatch> {
   const upload = new Upload(client.artifacts);
-  const found = await findWithUpload(client, upload, options, verify);
+  const found = await findWithUpload(client, upload, options, checks);
+  // A batch that a worker has refused is compared again, because its rows may have been corrected.
+  const { known } = found;
+  const mayBeRefused = known?.input.repeats !== undefined && known.state !== 'completed';
+  const isChecked = mayBeRefused || (known === undefined && options.id === undefined);
+  const repeats = isChecked ? await listRepeats(client, options, found, checks) : undefined;
   await upload.commit(ownerOfBatch(client, found.id));
-  return found;
+  return { ...found, isCompared: true, ...omitUndefined({ repeats }) };
+}
+
+/** Returns the equal rows that a worker must check. */
+async function listRepeats(
+  client: BatchClient,
+  options: BatchOptions,
+  found: FoundBatch,
+  checks: LocalChecks | undefined,
+): Promise<RepeatedRow[]> {
+  const repeats: RepeatedRow[] = [];
+  if (checks?.mayWrite === false) return repeats;
+  for await (const row of findEqualRows(client, options, found, found.id)) {
+    if (checks === undefined) repeats.push(row);
+    else checks.refuseRepeatedWrite(row);
+  }
+  return repeats;
 }
 
 async function findWithUpload(
   client: BatchClient,
   upload: Upload,
   options: BatchOptions,
-  verify: (() => Promise<readonly string[]>) | undefined,
+  checks: LocalChecks | undefined,
 ): Promise<FoundBatch> {
   const { task } = options;
   const index = new BatchIndex(client);
   const asksForUpdate = options.update === true || options.rerunChanged === true;
   let given: GivenRows;
   try {
-    const warnings = (await verify?.()) ?? [];
+    const warnings = (await checks?.checkFields()) ?? [];
     given = await storeGiven(upload, await sourceOf(options, upload));
     given = { ...given, warnings: [...given.warnings, ...warnings] };
   } catch (error) {

@@ -21,6 +21,7 @@ import { BatchReader } from './batch-reader';
 import type { BatchStart } from './batch-start';
 import { errorOfRun, inputOfRun, startRun } from './batch-workflow';
 import { type FoundBatch, findBatch } from './find-batch';
+import { RecentBatches } from './recent-batches';
 import type { TaskView } from './row-meanings';
 import { RowOrder } from './row-order';
 import { refuseLostRows } from './refuse-lost-rows';
@@ -97,13 +98,14 @@ export async function startFound(
       : await nextRun(client, found, known, options, context);
   const limited = known === undefined ? options : keepLimits(options, known.input);
   const wanted = next.isNeeded
-    ? withReadOnly(await withOptions(client, id, next.input, limited, team), context)
+    ? withReadOnly(await withOptions(client, id, withRepeats(next.input, found), limited, team), context)
     : next.input;
   const outdated = wanted.updated?.changes.outdated
     ? (await RowOrder.read(artifacts, wanted, await readRanges(artifacts, wanted))).outdatedRows()
     : [];
   const start = { ...describeStart(found, { ...next, input: wanted }, options, team), outdated };
   context.starts(start);
+  const recent = found.isCompared ? await RecentBatches.open(client) : undefined;
   const run = {
     workflowId: id,
     taskQueue: taskQueue(cadre),
@@ -126,6 +128,7 @@ export async function startFound(
     );
   }
   await new BatchIndex(client).add(id, input, found.names);
+  await recent?.add({ id, input });
   warnOfOptions(id, { ...next, input, isNeeded: isStarted }, limited, context);
   return new BatchHandle(temporal, artifacts, id, input, start);
 }
@@ -246,6 +249,12 @@ async function withOptions(
     ...budgetOf(batchRoot(id, input), budget, before),
     ...omitUndefined({ pause, teams }),
   };
+}
+
+function withRepeats(before: BatchInput, { repeats }: BatchToStart): BatchInput {
+  if (repeats === undefined) return before;
+  const { repeats: _earlier, ...input } = before;
+  return repeats.length === 0 ? input : { ...input, repeats };
 }
 
 function withReadOnly({ readOnly: _before, ...input }: BatchInput, { readOnly }: StartContext): BatchInput {

@@ -1,6 +1,7 @@
 /** Validates the rows of a batch as a worker would, without running a step. */
 import { affectedSteps } from './affected-steps';
-import { typedRow, usedCells } from './typed-row';
+import { checkRowFields } from './check-fields';
+import { readRowInput, usedCells } from './typed-row';
 import { type Task, checkedTaskInput, planOf } from '../../../activities/tasks/define-task';
 import { queueRefused } from '../../../activities/tasks/queue-key';
 import { type BatchOptions, checkRowEncoding } from '../client/batch-options';
@@ -47,13 +48,14 @@ export async function checkBatch(
   refuseWorkflow(task);
   const open = (): Promise<RowSource> =>
     sourceOf({ rows, encoding, fileField: rowFileField(task) }, NO_STORE);
+  const ofFields = typeof rows === 'string' ? await checkRowFields(rows, task, await open()) : [];
   const source = await open();
   // A later row can decide the decimal separator of an earlier one, so a table is read twice.
   if (source.fromTable) for await (const _ of source.rows);
   const again = source.fromTable ? await open() : source;
   const check = await checkRows(task, asStored(again.rows), formatOf(source), (row) => source.place?.(row));
   if (check.rows === 0) throw new CadreError('InputInvalid', 'The batch has no rows');
-  return { ...check, warnings: source.warnings?.() ?? [] };
+  return { ...check, warnings: [...(source.warnings?.() ?? []), ...ofFields] };
 }
 
 export async function checkRows(
@@ -68,7 +70,7 @@ export async function checkRows(
   for await (const input of inputs) {
     rows += 1;
     try {
-      await (task.plan ? planOf : checkedTaskInput)(task, inputOf(task, input, format));
+      await (task.plan ? planOf : checkedTaskInput)(task, readRowInput(task, input, format));
     } catch (error) {
       invalid += 1;
       const { message } = failureInfo(error);
@@ -87,7 +89,7 @@ export function viewOfTask(task: Task, artifacts: ArtifactStore): TaskView {
     read: (row, { decimals, dateOrders }) => usedCells(task, row, decimals, dateOrders),
     async affects(run, row, format) {
       try {
-        return (await affectedSteps(task, run, inputOf(task, row, format), artifacts)).length > 0;
+        return (await affectedSteps(task, run, readRowInput(task, row, format), artifacts)).length > 0;
       } catch (error) {
         if (isCadreError(error) && !error.retryable) return true;
         throw error;
@@ -105,15 +107,11 @@ export async function* planRows(
   if (task.plan === undefined) return;
   for await (const input of inputs) {
     try {
-      yield await planOf(task, inputOf(task, input, format));
+      yield await planOf(task, readRowInput(task, input, format));
     } catch {
       // `checkRows` reports an invalid row.
     }
   }
-}
-
-function inputOf(task: Task, row: unknown, { fromTable, decimals, dateOrders }: TableFormat): unknown {
-  return fromTable ? typedRow(task, row, decimals, dateOrders) : row;
 }
 
 export function refuseWorkflow({ name, workflow, queue }: Task): void {

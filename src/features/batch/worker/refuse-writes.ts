@@ -1,4 +1,4 @@
-/** Keeps an evaluation from running the real writes of a task, unless its caller allows them. */
+/** Decides whether agents may write, and keeps an evaluation from running real writes unless its caller allows them. */
 import type { AnyAgent } from '../../../activities/define-agent';
 import {
   isModelAgent,
@@ -8,6 +8,7 @@ import {
 import type { Task } from '../../../activities/tasks/define-task';
 import { fallbackOf } from '../../../core/attempt/policy';
 import { CadreError } from '../../../core/errors/failures';
+import { PERSON } from '../../../core/naming/names';
 import { type Plan, agentsOf } from '../../../core/task/plan';
 import { listDeclaredTools } from '../../../models/tools/declared-tools';
 import { readBuiltIn } from '../../../activities/definition/built-in-mark';
@@ -43,12 +44,27 @@ export function refuseWritesOfAgents(
   names: readonly string[],
   team: readonly AnyAgent[],
 ): void {
+  const reached = listReached(names, team);
+  const write = findWrite(reached);
+  if (write !== undefined) throw writesRefused(`In ${owner}, ${write}`);
+  for (const task of reached.flatMap(listCalledTasks)) refuseWritesOfRun(task, team);
+}
+
+/** Returns true if the agent `name` may write, or an agent that works for it. Default: any agent of the team. */
+export function mayWrite(team: readonly AnyAgent[], name?: string): boolean {
+  if (name === undefined) return findWrite(team) !== undefined;
+  if (name === PERSON) return false;
+  const reached = listReached([name], team);
+  // Nothing is known about an agent that has left the team.
+  return reached.length === 0 || findWrite(reached) !== undefined;
+}
+
+/** Returns the named agents, and those that work for them. */
+function listReached(names: readonly string[], team: readonly AnyAgent[]): AnyAgent[] {
   const reached = new Set(team.filter(({ name }) => names.includes(name)));
   // The loop also visits the agents that it adds.
   for (const agent of reached) for (const other of team) if (worksFor(other, agent)) reached.add(other);
-  const write = findWrite([...reached]);
-  if (write !== undefined) throw writesRefused(`In ${owner}, ${write}`);
-  for (const task of [...reached].flatMap(listCalledTasks)) refuseWritesOfRun(task, team);
+  return [...reached];
 }
 
 /** `problem` names the write. */

@@ -9,12 +9,14 @@ import { checkedPolicies } from '../../../activities/saga/pin';
 import { type Task, planOf } from '../../../activities/tasks/define-task';
 import { taskNamed } from '../../../activities/tasks/tasks-by-name';
 import { queueRefused } from '../../../activities/tasks/queue-key';
-import { typedRow } from './typed-row';
+import { checkColumns } from './check-fields';
+import { readRowInput } from './typed-row';
 import { planFunction } from '../../../activities/run/function-plan';
 import type { ArtifactStore } from '../../../storage/artifact-store';
 import { scopeOf } from '../../../core/task/task-scope';
 import { pivotInRow } from '../../../core/delegation/call-limits';
 import { omitUndefined } from '../../../core/values/omit-undefined';
+import { refuseRepeatedWrite } from './refuse-repeated-writes';
 import { refuseWritesOfAgents, refuseWritesOfPlan, refuseWritesOfRun } from './refuse-writes';
 
 /** Makes the plans of a batch's rows. */
@@ -52,6 +54,13 @@ export class RowPlanner {
     ];
   }
 
+  /** Makes the checks that need the team's definitions. They refuse all rows or none. Throws InputInvalid and TaskExists. */
+  checkStart(input: unknown): void {
+    const { task, fromTable, repeats = [] } = this.batch;
+    if (fromTable) checkColumns(taskNamed(this.tasks, task), input, 'the table');
+    for (const row of repeats) refuseRepeatedWrite(row, [...this.agents.values()]);
+  }
+
   /** Throws InputInvalid if the batch is read-only, and the row or the judge can write. */
   async refuseWrites(input: unknown): Promise<void> {
     const { task: name, readOnly } = this.batch;
@@ -72,8 +81,7 @@ export class RowPlanner {
   }
 
   private typeRow(task: Task, input: unknown): unknown {
-    const { fromTable, decimals, dateOrders } = this.batch;
-    return fromTable ? typedRow(task, input, decimals, dateOrders) : input;
+    return this.batch.mapped === undefined ? readRowInput(task, input, this.batch) : input;
   }
 
   /** Rows have different inputs, but mostly the same steps. They are checked once. */

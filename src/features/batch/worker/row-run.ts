@@ -190,6 +190,7 @@ export class RowRun {
   protected async begin(): Promise<void> {
     const fault = this.dependencies.planner.fault();
     if (fault !== undefined) throw fault;
+    this.dependencies.planner.checkStart(this.input);
     await this.dependencies.planner.refuseWrites(this.input);
     await this.recordStart(inheritedCalls(this.past.earlier));
   }

@@ -2,11 +2,24 @@ import type { Decimals } from '../core/batch';
 import { isRecord } from '../../../core/values/json';
 import type { DateOrders } from '../../../core/text/typed-date';
 import type { Task } from '../../../activities/tasks/define-task';
+import type { TableFormat } from '../client/given-rows';
+import { refuseMisspeltField } from './check-fields';
 import { cellValue, isDate, isNumeric } from './cell-value';
 import { type Field, TaskFields } from './task-fields';
 
 /** The reader's name for a column without a header. It must not make a strict schema refuse the row. */
 const UNNAMED = /^column \d+$/;
+
+/** Returns the input that the task gets from a row. Throws InputInvalid. */
+export function readRowInput(
+  task: Task,
+  row: unknown,
+  { fromTable, decimals, dateOrders }: TableFormat,
+): unknown {
+  if (fromTable) return typedRow(task, row, decimals, dateOrders);
+  refuseMisspeltField(task, row);
+  return row;
+}
 
 /**
  * Converts a row of a table to the field names and types of the task's input. Throws InputInvalid if a cell

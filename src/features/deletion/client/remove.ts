@@ -10,7 +10,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { CadreError } from '../../../core/errors/failures';
 import type { EffectLedger } from '../../../storage/ledger/effect-ledger';
-import { type DeletingStore, canDelete, ownerFolder, teamNote } from '../../../storage/owner-folder';
+import {
+  type DeletingStore,
+  canDelete,
+  ownerFolder,
+  teamNote,
+  hasRecords,
+} from '../../../storage/owner-folder';
 import { toRecord } from '../../../storage/records/record-list';
 import { StepInbox, nameSaidIdRecord } from '../../../storage/step-inbox';
 import { RecordStreamStore } from '../../../storage/streams/record-stream-store';
@@ -27,7 +33,6 @@ import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
 import { type Inventory, type OwnedData, historiesOf } from './survey';
 import { flatCallsFolder } from '../../../storage/calls/call-places';
-import { hasRecords } from './stored-owners';
 import { announcementOf, deletionMarkOf } from '../../../storage/thread/owner-index';
 import { removeOwnedCopies } from './stored-copies';
 import { UNOWNED, findRemaining } from './survey-copies';

@@ -62,10 +62,3 @@ export async function readNotes(
   const note = entry && fromRecord<{ owner?: OwnerNote }>(entry).owner;
   return note === undefined ? [] : [note];
 }
-
-export async function hasRecords(store: DeletingStore, folder: string): Promise<boolean> {
-  const records = store.listRecords(folder)[Symbol.asyncIterator]();
-  const { done } = await records.next();
-  await records.return?.();
-  return done !== true;
-}

@@ -23,7 +23,14 @@ import { ThreadQueue } from '../../thread/client/thread-queue';
 import { isTurn } from '../../../core/thread/turn-of-task';
 import { failedHooksFolder } from '../../../storage/failed-hooks';
 import { ClosedAccounts } from '../../../storage/closed-accounts';
-import { type OwnerNote, canDelete, idFolder, ownerOfRoot, teamNote } from '../../../storage/owner-folder';
+import {
+  type OwnerNote,
+  canDelete,
+  idFolder,
+  ownerOfRoot,
+  teamNote,
+  hasRecords,
+} from '../../../storage/owner-folder';
 import { Transcript, transcriptFolder, turnFolder } from '../../../storage/thread/thread-store';
 import { type BatchClient, BatchIndex } from '../../batch/client/batch-index';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
@@ -37,7 +44,7 @@ import { type HoldMemo, isHold, readHoldMemo } from '../../../client/deletion-ho
 import { type Family, type UnfinishedRun, readFamily, readParent } from './read-family';
 import { refusal } from './refusal';
 import type { Deletion, KeptData } from './report';
-import { type StoredOwner, hasRecords, readNotes } from './stored-owners';
+import { type StoredOwner, readNotes } from './stored-owners';
 import { parseRowId } from '../../../core/task/rows';
 import { UNOWNED, findCopies, findLeftCopies, findUnowned, leftCopiesRecord } from './survey-copies';
 import type { StoredCopies } from './stored-copies';
@@ -46,6 +53,7 @@ import { mapWorkflowId } from '../../../core/delegation/map';
 import { type Lookup, searchAll } from './lookup';
 import { NOTHING_STORED, type StoredTask, readStoredTask } from './stored-task';
 import { type ThreadParts, isInThread, readThreadParts } from './thread-parts';
+import { recentBatchFolder } from '../../batch/client/recent-batches';
 import { readOtherInputs } from './earlier-records/other-batch-inputs';
 import { isOfThread } from './task-kinds';
 
@@ -436,6 +444,9 @@ class Survey {
       if (!isShared) await this.addAnchor(id, batchFolder(root));
       else this.keep('records', 'another team or namespace may have the same batch', [batchFolder(root)]);
     }
+    // A comparison with a later batch writes here, which is no activity of this batch.
+    const listed = new Set(inputs.map((input) => recentBatchFolder(this.client, { id, input })));
+    this.anchorsOf(id).folders.unshift(...listed);
     // The index has no gaps if its last record goes first.
     this.anchorsOf(id).records.push(...names.toReversed());
     tasks.delete(id);

@@ -50,7 +50,7 @@ async function startRows(
 ): Promise<void> {
   const rows = plan.calls.map((_, index) => ({ index }));
   const options = checkedOptions({ id: plan.id, task: REHEARSE_TASK, rows, budget, atOnce });
-  const found = await findBatch(client, options);
+  const found = { ...(await findBatch(client, options)), isCompared: false };
   const retryFailed = found.known !== undefined;
   const ignore = (): void => undefined;
   await startFound(client, found, { ...options, retryFailed }, { ignored: ignore, starts: ignore });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { z } from 'zod';
 import { defineTask } from '../../../../src/activities/tasks/define-task';
-import { checkFields } from '../../../../src/features/batch/cli/batch-fields';
+import { checkFields } from '../../../../src/features/batch/worker/check-fields';
 import {
   ResultsFile,
   checkResultsPath,

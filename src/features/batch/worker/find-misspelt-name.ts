@@ -1,24 +1,19 @@
-/** Refuses a table with a typo in the name of an optional column. Each row would run with the field's default. */
-import { CadreError } from '../../../core/errors/failures';
+/** Finds a typo in the name of an optional field. The row would run with the field's default. */
 import { folded } from '../../../core/text/folded';
 
 /** Shorter words often differ in one letter, as `date` and `data` do. */
 const NAME_MINIMUM_LENGTH = 6;
 
-/** `unused`: the columns that fill no field. `unfilled`: the fields without a column. Throws InputInvalid. */
-export function refuseMisspeltColumns(
-  source: string,
+/** `unused`: the names that fill no field. `unfilled`: the fields without a value. */
+export function findMisspeltName(
   unused: readonly string[],
   unfilled: readonly string[],
-): void {
+): { readonly name: string; readonly field: string } | undefined {
   for (const field of unfilled) {
-    const column = unused.find((one) => isTypo(folded(one), folded(field)));
-    if (column === undefined) continue;
-    throw new CadreError(
-      'InputInvalid',
-      `The column "${column}" of ${source} fills no field, and the field "${field}" has no column. Rename the column to "${field}", or add an empty column "${field}" if they differ`,
-    );
+    const name = unused.find((one) => folded(one) === folded(field) || isTypo(folded(one), folded(field)));
+    if (name !== undefined) return { name, field };
   }
+  return undefined;
 }
 
 /** Returns true if one letter is missing, added or wrong, or if two neighbours are swapped. */
