@@ -5,7 +5,7 @@ import { rowFileField } from '../worker/row-file-field';
 import type { Task } from '../../../activities/tasks/define-task';
 import { taskNamed, tasksByName } from '../../../activities/tasks/tasks-by-name';
 import type { BatchHandle, BatchOptions } from '../client';
-import { acceptsChanges, checkRowEncoding, checkedOptions, isFolder } from '../client/batch-options';
+import { acceptsChanges, checkedOptions, isFolder } from '../client/batch-options';
 import { type FoundBatch, type LocalChecks, findBatch } from '../client/find-batch';
 import { type StartContext, startFound, stopForUpdate } from '../client/start-batch';
 import { failureInfo } from '../../../core/errors/failure-info';
@@ -18,7 +18,13 @@ import { mayWrite } from '../worker/refuse-writes';
 import { teamHash } from '../../../workers/hashes/team-hash';
 import { checkFields } from '../worker/check-fields';
 import { checkOnly, writeCheck } from './check';
-import { ENCODING_OPTION } from './encoding-option';
+import {
+  ACCEPT_LINE_OPTION,
+  ENCODING_OPTION,
+  type ReadFlags,
+  SHEET_OPTION,
+  parseReadFlags,
+} from './read-flags';
 import { StartOutput } from './start-output';
 import { hasStopped, writeStop } from './batch-stop';
 import { writeCauses, writeProgress } from './batch-format';
@@ -45,9 +51,8 @@ import {
 import { pollUntil } from '../../../util/waiting';
 import { warningCountField } from '../../../core/task/rows';
 
-interface BatchFlags extends CommonFlags, ScopeFlags, WorkerFlags {
+interface BatchFlags extends CommonFlags, ReadFlags, ScopeFlags, WorkerFlags {
   readonly task: string;
-  readonly encoding?: string;
   readonly out?: string;
   readonly atOnce?: number;
   readonly budget?: string;
@@ -89,6 +94,8 @@ export function batchCommand(program: Command, execute: Execute): void {
       )
       .requiredOption('--task <name>', 'a task of the configuration: see cadre tasks')
       .option(...ENCODING_OPTION)
+      .option(...SHEET_OPTION)
+      .option(...ACCEPT_LINE_OPTION)
       .option(
         '--out <file>',
         'file for the results: JSON Lines, or a table if it ends in .csv or .tsv (default: FILE.results.jsonl)',
@@ -130,11 +137,10 @@ export function batchCommand(program: Command, execute: Execute): void {
 
 async function check(file: string, flags: BatchFlags, output: Output): Promise<number> {
   for (const [name, flag] of Object.entries(FLAGS)) if (name in flags) warnOfFlag(flag, 'with --check');
-  checkRowEncoding({ rows: file, encoding: flags.encoding });
   const workerFlag = formatWorkerFlag(flags);
   if (workerFlag !== undefined) warnOfFlag(workerFlag, 'with --check');
   const { tasks = [] } = await configOf(flags);
-  return checkOnly(file, taskNamed(tasksByName(tasks), flags.task), output, flags.encoding);
+  return checkOnly(file, taskNamed(tasksByName(tasks), flags.task), output, parseReadFlags(flags));
 }
 
 async function runBatch(file: string, flags: BatchFlags, output: StartOutput): Promise<number> {
@@ -149,13 +155,13 @@ async function runBatch(file: string, flags: BatchFlags, output: StartOutput): P
   const options = checkedOptions({
     task: flags.task,
     rows: file,
-    encoding: flags.encoding,
+    ...parseReadFlags(flags),
     fileField: task && isFolder(file) ? rowFileField(task) : undefined,
     ...scopeOfFlags(flags),
     ...omitUndefined({ id, atOnce, budget, retryFailed, update, rerunChanged, limit }),
   });
   const checks: LocalChecks | undefined = task && {
-    checkFields: () => checkFields(file, task, flags.encoding),
+    checkFields: () => checkFields(file, task, parseReadFlags(flags)),
     mayWrite: mayWrite(agents),
     refuseRepeatedWrite: (row) => refuseRepeatedWrite(row, agents),
   };

@@ -6,16 +6,15 @@ import { refuseUnknownOptions } from '../../../core/errors/ignored-options';
 import { type TaskScope, readScope } from '../../../core/task/task-scope';
 import { AT_ONCE_MAXIMUM } from '../../../core/task/rows';
 import { checkEncoding } from '../../../util/files/decode-text';
+import type { ReadOptions } from './rows/source';
 
-export interface BatchOptions extends TaskScope {
+export interface BatchOptions extends TaskScope, ReadOptions {
   /** Name of a task of the configuration. Its plan runs for each row. */
   readonly task: string;
   /** The inputs of the task, or a file with them: a table, JSON Lines, JSON, or a folder of documents. */
   readonly rows: Iterable<unknown> | AsyncIterable<unknown> | string;
   /** If `rows` is a folder: the `file()` field of the task that gets each file. Default: rows get its `text`. */
   readonly fileField?: string | undefined;
-  /** Encoding of the text in `rows`, such as `windows-1252` for Excel's plain CSV. A byte-order mark overrides it. Default UTF-8. */
-  readonly encoding?: string | undefined;
   /** Default: made of the task, context, tenant and rows, so that the same batch continues if it is started again. */
   readonly id?: string;
   /** Largest number of rows that run at the same time. Default 50, or 4 if the team has a local model; 1 to 1,000. */
@@ -32,11 +31,13 @@ export interface BatchOptions extends TaskScope {
   readonly limit?: number;
 }
 
+export const READ_OPTIONS = { encoding: true, sheet: true, acceptLines: true } as const;
+
 const OPTIONS = {
   task: true,
   rows: true,
   fileField: true,
-  encoding: true,
+  ...READ_OPTIONS,
   id: true,
   atOnce: true,
   budget: true,
@@ -56,7 +57,7 @@ export function checkedOptions(options: BatchOptions): BatchOptions {
   validName('task', task);
   if (options.fileField !== undefined && (typeof options.fileField !== 'string' || !isFolder(options.rows)))
     throw inputInvalid('`fileField`', 'the name of a field, with a folder in `rows`', options.fileField);
-  checkRowEncoding(options);
+  checkReadOptions(options);
   if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > AT_ONCE_MAXIMUM)
     throw inputInvalid('`atOnce`', `a whole number from 1 to ${AT_ONCE_MAXIMUM}`, atOnce);
   if (!Number.isInteger(limit) || limit < 1) throw inputInvalid('`limit`', 'a whole number from 1', limit);
@@ -72,10 +73,17 @@ export function checkedOptions(options: BatchOptions): BatchOptions {
 }
 
 /** Throws InputInvalid. */
-export function checkRowEncoding({ rows, encoding }: Pick<BatchOptions, 'rows' | 'encoding'>): void {
+export function checkReadOptions(options: ReadOptions & Pick<BatchOptions, 'rows'>): void {
+  const { rows, encoding, sheet, acceptLines } = options;
   checkEncoding('InputInvalid', '`encoding`', encoding);
-  if (encoding !== undefined && typeof rows !== 'string')
-    throw inputInvalid('`encoding`', 'absent unless `rows` is a path', encoding);
+  if (sheet !== undefined && typeof sheet !== 'string')
+    throw inputInvalid('`sheet`', 'the name of a sheet', sheet);
+  if (acceptLines !== undefined && !(Array.isArray(acceptLines) && acceptLines.every(Number.isInteger)))
+    throw inputInvalid('`acceptLines`', 'a list of line numbers', acceptLines);
+  for (const [name, value] of Object.entries({ encoding, sheet, acceptLines })) {
+    if (value !== undefined && typeof rows !== 'string')
+      throw inputInvalid(`\`${name}\``, 'absent unless `rows` is a path', value);
+  }
 }
 
 export function isFolder(rows: BatchOptions['rows']): boolean {

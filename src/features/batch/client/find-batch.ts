@@ -173,9 +173,10 @@ function checkUpdate({ id, input, state }: KnownBatch, { rows }: GivenRows): voi
   }
 }
 
-async function nameOfFile({ rows, ...work }: BatchOptions): Promise<[string] | []> {
+async function nameOfFile({ rows, sheet, ...work }: BatchOptions): Promise<[string] | []> {
   // A pipe has no real path.
   const path =
     typeof rows === 'string' && rows !== '-' ? await realpath(rows).catch(() => undefined) : undefined;
-  return path === undefined ? [] : [`${workKey(work)} ${path}`];
+  if (path === undefined) return [];
+  return [`${workKey(work)} ${path}${sheet === undefined ? '' : `\n${sheet}`}`];
 }

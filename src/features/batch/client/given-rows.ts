@@ -2,6 +2,7 @@ import type { BatchInput } from '../core/batch';
 import { CadreError, inputInvalid } from '../../../core/errors/failures';
 import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type RowsOfFile, rowsOfFile } from './rows';
+import type { ReadOptions } from './rows/source';
 import type { BatchOptions } from './batch-options';
 import { type RowStore, StoredRows, storeJson, storeRows } from './stored-rows';
 import { type FileStore, storeFiles } from '../../../storage/store-file';
@@ -25,11 +26,11 @@ export interface GivenRows {
 }
 
 /** The options that say where the rows are, and how they are read. */
-export type RowOptions = Pick<BatchOptions, 'rows' | 'fileField' | 'encoding'>;
+export type RowOptions = Pick<BatchOptions, 'rows' | 'fileField' | keyof ReadOptions>;
 
 /** Opens the rows. Their files go to `artifacts` while they are read. */
 export async function sourceOf(
-  { rows, fileField: field, encoding }: RowOptions,
+  { rows, fileField: field, encoding, sheet, acceptLines }: RowOptions,
   artifacts: FileStore,
 ): Promise<RowSource> {
   if (field !== undefined && encoding !== undefined)
@@ -38,8 +39,8 @@ export async function sourceOf(
       `absent, because the field "${field}" gets the files unchanged`,
       encoding,
     );
-  if (typeof rows === 'string')
-    return rowsOfFile(rows, { encoding, files: field === undefined ? undefined : { field, artifacts } });
+  const files = field === undefined ? undefined : { field, artifacts };
+  if (typeof rows === 'string') return rowsOfFile(rows, { encoding, sheet, acceptLines, files });
   async function* withFiles(): AsyncGenerator {
     for await (const row of rows) yield storeFiles(artifacts, row);
   }

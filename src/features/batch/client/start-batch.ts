@@ -31,12 +31,12 @@ import { scopeOf } from '../../../core/task/task-scope';
 import { Upload } from '../../../storage/copies/upload';
 import { AT_ONCE, resolveAtOnce } from '../../../core/task/rows';
 import { findCommonTeam, hasOtherTeam } from '../../../core/team/same-team';
-import { givenRanges } from './given-rows';
+import { type RowOptions, givenRanges } from './given-rows';
 
 /** The caller's part in the start of a batch. */
 export interface StartContext {
   ignored(
-    option: Exclude<keyof BatchOptions, keyof BatchWork | 'rows' | 'id' | 'fileField' | 'encoding'>,
+    option: Exclude<keyof BatchOptions, keyof BatchWork | keyof RowOptions | 'id'>,
     reason: string,
   ): void;
   /** Called before any row starts. */

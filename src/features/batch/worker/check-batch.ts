@@ -4,9 +4,10 @@ import { checkRowFields } from './check-fields';
 import { readRowInput, usedCells } from './typed-row';
 import { type Task, checkedTaskInput, planOf } from '../../../activities/tasks/define-task';
 import { queueRefused } from '../../../activities/tasks/queue-key';
-import { type BatchOptions, checkRowEncoding } from '../client/batch-options';
+import { type BatchOptions, READ_OPTIONS, checkReadOptions } from '../client/batch-options';
 import { type RowSource, type TableFormat, formatOf, sourceOf } from '../client/given-rows';
 import type { TaskView } from '../client/row-meanings';
+import type { ReadOptions } from '../client/rows/source';
 import { lineOf } from '../client/stored-rows';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { CadreError, isCadreError } from '../../../core/errors/failures';
@@ -40,14 +41,13 @@ const VALUES = /((?:field|column) "[^"]*")|"(?:[^"\\]|\\.)*"|\b\d+\b/g;
 export async function checkBatch(
   task: Task,
   rows: BatchOptions['rows'],
-  options: Pick<BatchOptions, 'encoding'> = {},
+  options: ReadOptions = {},
 ): Promise<BatchCheck & { readonly warnings: readonly string[] }> {
-  refuseUnknownOptions('checkBatch', options, { encoding: true });
-  const { encoding } = options;
-  checkRowEncoding({ rows, encoding });
+  refuseUnknownOptions('checkBatch', options, READ_OPTIONS);
+  checkReadOptions({ ...options, rows });
   refuseWorkflow(task);
   const open = (): Promise<RowSource> =>
-    sourceOf({ rows, encoding, fileField: rowFileField(task) }, NO_STORE);
+    sourceOf({ ...options, rows, fileField: rowFileField(task) }, NO_STORE);
   const ofFields = typeof rows === 'string' ? await checkRowFields(rows, task, await open()) : [];
   const source = await open();
   // A later row can decide the decimal separator of an earlier one, so a table is read twice.

@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { TaskFields } from './task-fields';
 import type { Task } from '../../../activities/tasks/define-task';
 import { type RowSource, sourceOf } from '../client/given-rows';
+import type { ReadOptions } from '../client/rows/source';
 import { CadreError } from '../../../core/errors/failures';
 import { isRecord } from '../../../core/values/json';
 import { rowFileField } from './row-file-field';
@@ -16,8 +17,12 @@ const ROWS_CHECKED = 20;
  * Throws InputInvalid if none of the first rows of `file` has all fields that the task requires. Each row
  * would fail, for example because of a wrong column name. Returns a warning if the task ignores columns.
  */
-export async function checkFields(file: string, task: Task, encoding?: string): Promise<readonly string[]> {
-  const source = await sourceOf({ rows: file, encoding, fileField: rowFileField(task) }, NO_STORE);
+export async function checkFields(
+  file: string,
+  task: Task,
+  options: ReadOptions = {},
+): Promise<readonly string[]> {
+  const source = await sourceOf({ ...options, rows: file, fileField: rowFileField(task) }, NO_STORE);
   return checkRowFields(file, task, source);
 }
 

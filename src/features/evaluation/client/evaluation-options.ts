@@ -18,7 +18,16 @@ export type Scorer =
 export interface EvaluationOptions
   extends Pick<
     BatchOptions,
-    'task' | 'rows' | 'fileField' | 'encoding' | 'atOnce' | 'budget' | 'context' | 'tenant'
+    | 'task'
+    | 'rows'
+    | 'fileField'
+    | 'encoding'
+    | 'sheet'
+    | 'acceptLines'
+    | 'atOnce'
+    | 'budget'
+    | 'context'
+    | 'tenant'
   > {
   /** Name of the column or field with the right answers. The task does not receive it. Default `expected`. */
   readonly expected?: string;
@@ -41,6 +50,8 @@ const OPTIONS = {
   rows: true,
   fileField: true,
   encoding: true,
+  sheet: true,
+  acceptLines: true,
   atOnce: true,
   budget: true,
   context: true,
@@ -64,11 +75,11 @@ export function batchOptionsOf(options: EvaluationOptions): BatchOptions {
   if (expected !== undefined && (typeof expected !== 'string' || expected.trim() === ''))
     throw inputInvalid('`expected`', 'the name of a column', expected);
   checkScorer(scorer);
-  const { fileField, encoding, id, atOnce, budget, context, tenant } = options;
+  const { fileField, encoding, sheet, acceptLines, id, atOnce, budget, context, tenant } = options;
   return checkedOptions({
     task,
     rows,
-    ...omitUndefined({ fileField, encoding, id, atOnce, budget, context, tenant }),
+    ...omitUndefined({ fileField, encoding, sheet, acceptLines, id, atOnce, budget, context, tenant }),
   });
 }
 

@@ -1,6 +1,8 @@
 import type * as fflate from 'fflate';
 import type readWorkbook from 'read-excel-file/node' with { 'resolution-mode': 'import' };
 import { firstFew } from '../../first-few';
+import { listNumberFormats } from './sheet-xml';
+import { formatTimeCells } from './time-cells';
 
 export interface Sheet {
   readonly sheet: string;
@@ -16,7 +18,10 @@ const DIFFERENCES: readonly (readonly [xml: RegExp, warning: string])[] = [
   [/<(?:\w+:)?mergeCell\s/, 'merged cells; only the first cell of each has the value'],
   [/formatCode="00[-\\ 0]*"/, 'numbers formatted with leading zeros, which are read without them'],
 ];
+const WORKBOOK = 'xl/workbook.xml';
 const ERROR_CELL = /(<(?:\w+:)?c\s[^<>]*\bt=)"e"/g;
+/** The library knows only the value `1` of this boolean. */
+const DATES_FROM_1904 = /date1904\s*=\s*["']true["']/;
 const UNCALCULATED = /<c r="(\w+)"(?![^<>]*t="str")[^<>]*><f\b[^<]*(?:<\/f>)?(?:<v ?\/>|<v><\/v>)?<\/c>/g;
 /** Number of significant digits that Excel shows. */
 const PRECISION = 15;
@@ -28,6 +33,7 @@ export async function readSheets(
   warn: (message: string) => void,
 ): Promise<Sheet[]> {
   const files: Record<string, Uint8Array> = {};
+  const formats = listNumberFormats(parts.get('xl/styles.xml') ?? '');
   for (const [path, xml] of parts) {
     for (const [pattern, warning] of DIFFERENCES) if (pattern.test(xml)) warn(`${name} has ${warning}`);
     const formulas = listUncalculated(xml);
@@ -37,12 +43,15 @@ export async function readSheets(
       );
     }
     // The library reads errors such as #N/A as empty cells. Mark them as texts to keep them.
-    files[path] = Buffer.from(xml.replace(ERROR_CELL, '$1"str"'));
+    const withErrors = xml.replace(ERROR_CELL, '$1"str"');
+    files[path] = Buffer.from(
+      path === WORKBOOK ? xml.replace(DATES_FROM_1904, 'date1904="1"') : formatTimeCells(withErrors, formats),
+    );
   }
   const { zipSync } = require('fflate') as typeof fflate;
   const read = require('read-excel-file/node') as typeof readWorkbook;
   const sheets = await read(Buffer.from(zipSync(files, { level: 0 })), { trim: false, parseNumber });
-  const tags = parts.get('xl/workbook.xml')?.match(/<(?:\w+:)?sheet\s[^<]*/g) ?? [];
+  const tags = parts.get(WORKBOOK)?.match(/<(?:\w+:)?sheet\s[^<]*/g) ?? [];
   return sheets.map(({ sheet, data }, index) => ({
     sheet,
     data,

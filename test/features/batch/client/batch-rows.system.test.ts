@@ -5,6 +5,8 @@ import { strToU8, zipSync } from 'fflate';
 import { officeParts } from '../../../../src/util/files/office/office-parts';
 import { encode } from 'iconv-lite';
 import { rowsOfFile } from '../../../../src/features/batch/client/rows';
+import type { ReadOptions } from '../../../../src/features/batch/client/rows/source';
+import { makeWorkbook } from './make-workbook';
 import { sourceOf, storeGiven } from '../../../../src/features/batch/client/given-rows';
 import { batchId } from '../../../../src/features/batch/core/batch';
 import { NO_STORE } from '../../../../src/storage/store-file';
@@ -77,8 +79,8 @@ test('a wrong line, a missing file and an unknown kind are refused with the reas
   );
 });
 
-async function read(path: string) {
-  const file = await rowsOfFile(path);
+async function read(path: string, options: ReadOptions = {}) {
+  const file = await rowsOfFile(path, options);
   const rows: unknown[] = [];
   for await (const row of file.rows) rows.push(row);
   return { ...file, rows, warnings: file.warnings?.().join('\n') };
@@ -120,6 +122,15 @@ test.each([
   ['a.csv', 'id,text,,\n1,Lamp,,\n2,Desk,,', ['Lamp', 'Desk']],
   ['a.csv', 'text,amount\nTotal,1\nDesk,2', ['Total', 'Desk']],
   ['a.csv', 'text,amount\nTotal,1', ['Total']],
+  ['a.csv', 'text,amount\na,40\nb,40\nc,80', ['a', 'b', 'c']],
+  ['a.csv', 'text,amount\na,1\nb,2\nc,3\nd,6\ne,7', ['a', 'b', 'c', 'd', 'e']],
+  ['a.csv', 'text,amount\na,1\nb,2\nc,-3\nd,0', ['a', 'b', 'c', 'd']],
+  ['a.csv', 'text,amount\na,1\nTotal Wine,2\nSuma,4', ['a', 'Total Wine', 'Suma']],
+  ['a.csv', ',text,urgent\n0,a,1\n1,b,0\n2,c,0\n3,d,1', ['a', 'b', 'c', 'd']],
+  ['a.csv', 'id,text\n1,a\n2,sum\n3,c\n6,d', ['a', 'sum', 'c', 'd']],
+  ['a.csv', 'text\na\ntotal\nb', ['a', 'total', 'b']],
+  ['a.csv', 'text,note\na\nb', ['a', 'b']],
+  ['a.csv', 'text,note\na,x\nb\n', ['a', 'b']],
   ['a.csv', 'id,text\n1,a,\n2,b,', ['a', 'b']],
   ['a.csv', 'Report\nExported:,2026-01-02\n\nid,text\n1,a\n2,b', ['a', 'b']],
   ['a.csv', 'id,text\n1,caf\uFFFD\n2,Jürgen', ['caf\uFFFD', 'Jürgen']],
@@ -138,6 +149,15 @@ test.each([
   ['a.csv', 'name,dollars\nAda,40\nTotal,40', /Line 3 .* looks like a total/],
   ['a.csv', 'name,dollars\nAda,40\nTotal (USD),40', /Line 3 .* looks like a total/],
   ['a.csv', 'name,dollars\nAda,40\nTotal,40\n\nPrinted on Monday,', /Line 3 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,40\nTotal,', /Line 3 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,40\nGesamt:,41', /Line 3 .* label "Gesamt:".* --accept-line 3/],
+  ['a.csv', 'name,dollars\nAda,4\nSubtotal,4\nBob,5\nSum,9\nCy,1', /Line 3 .* Other such lines: 5$/],
+  ['a.csv', 'dollars,name\n40,Ada\n40,Total\n5,Bob', /Line 3 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,4\nBob,5\nMarch Total,9\nCy,1', /Line 4 .* label "March Total"/],
+  ['a.csv', 'name,dollars\nTotal,9\nAda,4\nBob,5', /Line 2 .* looks like a total/],
+  ['a.csv', 'name,dollars\nAda,0.1\nBob,0.2\nCy,0.4\n,0.7', /Line 5 .* sum of the column "dollars"/],
+  ['a.csv', 'name;euros\nA;1.000 €\nB;2,50 €\nC;(1)\nAll;1.001,50 €\nPrinted;today', /Line 5 .* sum of/],
+  ['a.csv', 'name,amount,currency\nAda,1,JPY\nBob,30', /Line 3 .* 2 of 3 cells and no line end/],
   ['a.csv', 'id,text, text\n1,a,b', /"text" occurs twice in line 1 .* columns 2 and 3/],
   ['a.json', '[{"a":1},\n{"a":2}', /Line 2 .* bracket is missing/],
   ['a.jsonl', '[1]\n[2]', /Line 2 .* follows the end/],
@@ -232,6 +252,52 @@ test.each([
   ['numbers whose leading zeros are only a format (D4)', [SHOWN_ROW, EMPTY_CELL, PADDED]],
 ])('a workbook with %s is refused', async (problem, edits) => {
   await expect(rowsOf('misread.xlsx', editWorkbook(...edits))).rejects.toThrow(problem);
+});
+
+test('an accepted line runs although it looks like a total', async () => {
+  const path = folder.write('accepted.csv', 'name,dollars\nAda,1\nSum,2\nCy,3\nDi,6\n');
+  await expect(read(path, { acceptLines: [3] })).rejects.toThrow('--accept-line 5');
+  expect((await read(path, { acceptLines: [3, 5] })).rows).toHaveLength(4);
+});
+
+test('sheets with the same header are refused, unless one is selected', async () => {
+  const path = join(folder.path, 'months.xlsx');
+  const sheets = {
+    May: [
+      ['name', 'dollars'],
+      ['Ada', '1'],
+    ],
+    Notes: [['Read this first']],
+    Template: [['name', 'dollars']],
+  };
+  writeFileSync(path, makeWorkbook(sheets));
+  expect((await read(path)).warnings).toMatch('not "Notes", "Template"');
+  writeFileSync(
+    path,
+    makeWorkbook({ ...sheets, June: [['Payments'], [], ['Dollars', 'Name'], ['2', 'Bob']] }),
+  );
+  await expect(read(path)).rejects.toThrow(/sheets "May", "June" .* same header.* --sheet NAME/);
+  expect(await read(path, { sheet: 'June' })).toMatchObject({ rows: [{ Name: 'Bob', Dollars: '2' }] });
+  await expect(read(path, { sheet: 'July' })).rejects.toThrow(/"May", "Notes", "Template", "June".*July/);
+  await expect(read(folder.write('a.csv', 'a'), { sheet: 'May' })).rejects.toThrow('in a workbook');
+});
+
+test.each([
+  ['false', 14, 46_462, '2027-03-16'],
+  ['1', 14, 45_000, '2027-03-16'],
+  ['true', 14, 45_000, '2027-03-16'],
+  ['true', 20, 0.5, '12:00:00'],
+  ['false', '[h]:mm', 1.5625, '37:30:00'],
+  ['true', '[hh]:mm;[Red]-[hh]:mm', -1.5625, '-37:30:00'],
+  ['false', 46, 400, '9600:00:00'],
+  ['false', '[mm]:ss', 0.0625, '01:30:00'],
+  ['false', 'h:mm AM/PM', 1.5625, '37:30:00'],
+  ['false', 'h:mm', 46_462.5, '2027-03-16T12:00:00'],
+  ['false', 'yyyy-mm-dd h:mm', 100.5, '1900-04-09T12:00:00'],
+  ['false', '0.0 &quot;hours&quot;', 1.5, '1.5'],
+])('with date1904="%s", the format %s shows %d as %s', async (date1904, format, value, text) => {
+  const workbook = makeWorkbook({ Times: [['value'], [value]] }, { date1904, format });
+  expect(await rowsOf('times.xlsx', workbook)).toEqual([{ value: text }]);
 });
 
 test('merged titles, and merged cells without a value, lose nothing', async () => {

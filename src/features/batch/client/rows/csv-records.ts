@@ -35,7 +35,7 @@ export async function* csvRecords(source: Source, given?: string): AsyncGenerato
       if (record === undefined) continue;
       if (line.number > record.line && looksLikeRows(record, separator))
         joined.push(`${record.line} to ${line.number}`);
-      yield record;
+      yield line.end === '' ? { ...record, lacksLineEnd: true } : record;
     }
   }
   splitter.end();

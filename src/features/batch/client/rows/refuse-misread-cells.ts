@@ -1,6 +1,7 @@
 /** Refuses a sheet whose stored values are not those that a spreadsheet program shows. */
 import { CadreError } from '../../../../core/errors/failures';
 import { listUncalculated } from '../../../../util/files/office/read-sheets';
+import { listNumberFormats, readAttribute, splitElements } from '../../../../util/files/office/sheet-xml';
 import { firstFew } from '../../../../util/first-few';
 
 /** `sheet` and `styles` are XML parts of the workbook `name`. Throws InputInvalid. */
@@ -34,30 +35,14 @@ function listHiddenRows(sheet: string): string[] {
 
 /** Returns the cells whose format shows more digits than their number has, such as 01234 for 1234. */
 function listPaddedNumbers(sheet: string, styles: string): string[] {
-  const digitsByFormat = new Map<string | undefined, number>();
-  for (const format of splitElements(styles, 'numFmt')) {
-    const code = readAttribute(format, 'formatCode') ?? '';
-    if (/^00[-\\ 0]*$/.test(code))
-      digitsByFormat.set(readAttribute(format, 'numFmtId'), code.replaceAll(/[^0]/g, '').length);
-  }
-  if (digitsByFormat.size === 0) return [];
-  const [cellStyles = ''] = splitElements(styles, 'cellXfs');
-  const digitsByStyle = splitElements(cellStyles, 'xf').map(
-    (style) => digitsByFormat.get(readAttribute(style, 'numFmtId')) ?? 0,
+  const digitsByStyle = listNumberFormats(styles).map(({ code }) =>
+    /^00[-\\ 0]*$/.test(code) ? code.replaceAll(/[^0]/g, '').length : 0,
   );
+  if (digitsByStyle.every((digits) => digits === 0)) return [];
   return splitElements(sheet, 'c').flatMap((cell) => {
     const isNumber = (readAttribute(cell, 't') ?? 'n') === 'n';
     const number = isNumber ? /<(?:\w+:)?v>(\d+)</.exec(cell)?.[1] : undefined;
     const digits = digitsByStyle[Number(readAttribute(cell, 's') ?? 0)] ?? 0;
     return number !== undefined && number.length < digits ? [readAttribute(cell, 'r') ?? '?'] : [];
   });
-}
-
-/** Returns the text from the attributes of each element with this `tag` up to the next such element. */
-function splitElements(xml: string, tag: string): string[] {
-  return xml.split(new RegExp(`<(?:\\w+:)?${tag}(?=[\\s/>])`)).slice(1);
-}
-
-function readAttribute(element: string, name: string): string | undefined {
-  return new RegExp(`^[^<>]*\\s${name}="([^"]*)"`).exec(element)?.[1];
 }

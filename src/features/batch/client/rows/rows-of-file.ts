@@ -7,7 +7,7 @@ import { csvRecords } from './csv-records';
 import { cannotRead, fileSource, standardInput } from './file-source';
 import { type FolderFiles, folderRows } from './folder-rows';
 import { jsonRows, startOf } from './json-rows';
-import type { PlacedRow, Source } from './source';
+import type { PlacedRow, ReadOptions, Source } from './source';
 import { Table } from './table';
 import { workbookRecords } from './workbook-records';
 
@@ -25,9 +25,8 @@ export interface RowsOfFile {
   readonly warnings?: () => readonly string[];
 }
 
-interface ReadOptions {
+interface FileOptions extends ReadOptions {
   readonly files?: FolderFiles | undefined;
-  readonly encoding?: string | undefined;
 }
 
 type Format = 'csv' | 'tsv' | 'xlsx' | 'json' | 'folder';
@@ -47,12 +46,24 @@ const FORMATS: Readonly<Record<string, Format>> = {
  * Opens a file, a folder, or standard input for `-`. Throws InputInvalid if it cannot be read. Iterating
  * throws InputInvalid or InputTooLarge with the line that is wrong.
  */
-export async function rowsOfFile(path: string, { files, encoding }: ReadOptions = {}): Promise<RowsOfFile> {
+export async function rowsOfFile(path: string, { files, ...options }: FileOptions = {}): Promise<RowsOfFile> {
   const warnings = new Set<string>();
   const warn = (message: string): void => void warnings.add(message);
-  const settings = { warn, encoding };
+  const settings = { ...options, warn };
   const source = path === '-' ? await standardInput(settings) : fileSource(path, settings);
   const format = path === '-' ? await formatOfContent(source) : await formatOfPath(path);
+  if (options.sheet !== undefined && format !== 'xlsx')
+    throw inputInvalid(
+      '--sheet (`sheet` in code)',
+      'absent unless the rows are in a workbook',
+      options.sheet,
+    );
+  if (options.acceptLines?.length && (format === 'folder' || format === 'json'))
+    throw inputInvalid(
+      '--accept-line (`acceptLines` in code)',
+      'absent unless the rows are a table',
+      options.acceptLines,
+    );
   const common = { fromTable: false, warnings: () => [...warnings] };
   if (format === 'folder') return { ...common, ...withPlaces(folderRows(path, settings, files)) };
   if (format === 'json') return { ...common, ...withPlaces(jsonRows(source)) };

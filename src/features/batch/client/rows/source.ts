@@ -1,18 +1,26 @@
 import { CadreError } from '../../../../core/errors/failures';
 
+/** Options that say how a file of rows is read. */
+export interface ReadOptions {
+  /** Encoding of the text in `rows`, such as `windows-1252` for Excel's plain CSV. A byte-order mark overrides it. Default UTF-8. */
+  readonly encoding?: string | undefined;
+  /** Name of the workbook's sheet with the rows. Default: the first visible one, unless another has the same header. */
+  readonly sheet?: string | undefined;
+  /** Numbers of the table's lines that are rows although they look like totals. Default: such a table is refused. */
+  readonly acceptLines?: readonly number[] | undefined;
+}
+
 /** A file or standard input that rows are read from. */
-export interface Source {
+export interface Source extends ReadOptions {
   /** Name for messages. */
   readonly name: string;
   /** Reads the content from its start. */
   readonly bytes: () => AsyncIterable<Buffer> | Iterable<Buffer>;
   readonly warn: (message: string) => void;
-  /** The encoding that the user states. */
-  readonly encoding?: string | undefined;
 }
 
 /** The settings that all sources of a batch share. */
-export type SourceSettings = Pick<Source, 'warn' | 'encoding'>;
+export type SourceSettings = Omit<Source, 'name' | 'bytes'>;
 
 /** A row with its line number, or with the name of its file in a folder. */
 export type PlacedRow = readonly [row: unknown, place: number | string];

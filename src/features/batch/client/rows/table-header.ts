@@ -9,6 +9,8 @@ export interface TableRecord {
   readonly numbers?: readonly number[];
   /** A merged range, such as `B5:B6`, whose value a workbook shows in this record but stores only in an earlier one. */
   readonly mergedRange?: string | undefined;
+  /** Present if a text file ends in this record, without a line end. */
+  readonly lacksLineEnd?: true;
 }
 
 /** Number of records in which the header is looked for. */

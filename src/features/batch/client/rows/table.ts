@@ -5,6 +5,7 @@ import { type DecimalSeparator, readNumber } from '../../../../core/text/typed-n
 import { firstFew } from '../../../../util/first-few';
 import { type PlacedRow, type Source } from './source';
 import { SAMPLE_RECORDS, type TableRecord, headerIndex, isFilled, isValue } from './table-header';
+import { type Total, Totals } from './totals';
 
 const SHOWN_LENGTH = 40;
 
@@ -46,10 +47,7 @@ export class Table {
     const named = names.findLastIndex(isFilled) + 1;
     const short: number[] = [];
     const repeated: number[] = [];
-    let last: TableRecord | undefined;
-    // A total can stand above footers, which have only one cell.
-    let aboveFooters: TableRecord | undefined;
-    let count = 0;
+    const totals = new Totals(this.columns, this.source.acceptLines ?? []);
     for (const records of [sample, rest]) {
       for await (const record of records) {
         const { line, cells } = record;
@@ -57,17 +55,17 @@ export class Table {
           throw this.tooManyCells(record, names.length);
         if (record.numbers === undefined) this.refuseSpill(record, named);
         this.refuseMerged(record);
-        if (cells.length < named) short.push(line);
+        if (cells.length < named && short.push(line) === 1) this.refuseCutOff(record, named);
         if (named > 1 && names.every((name, index) => name === cells[index]?.trim())) repeated.push(line);
-        else yield [this.rowOf(names, record), line];
-        if (count > 0) last = record;
-        if (cells.filter(isFilled).length > 1) aboveFooters = last;
-        count += 1;
+        else {
+          totals.add(record);
+          yield [this.rowOf(names, record), line];
+        }
       }
     }
     this.warn('fewer cells than the header; the missing cells are read as empty', short);
     this.warn('skipped as a repeated header', repeated);
-    for (const record of [aboveFooters, last]) if (record !== undefined) this.refuseTotal(record);
+    this.refuseTotals(totals.list());
   }
 
   /** A separator in an unquoted text moves the following cells to the right, into columns without a name. */
@@ -89,12 +87,26 @@ export class Table {
     );
   }
 
-  private refuseTotal({ line, cells }: TableRecord): void {
-    const label = cells.find(isFilled) ?? '';
-    if (!/^\s*(grand )?(totals?|sum)\s*(\([^)]*\))?\W*$/i.test(label)) return;
+  /** If all other rows have all cells, a short row at the very end of the file shows an interrupted download. */
+  private refuseCutOff({ line, cells, lacksLineEnd }: TableRecord, named: number): void {
+    if (!lacksLineEnd) return;
     throw new CadreError(
       'InputInvalid',
-      `Line ${line} of ${this.source.name} starts with ${shown(label)}, so it looks like a total: delete that line. If it is a real row, move it above another row`,
+      `Line ${line} of ${this.source.name} has ${cells.length} of ${named} cells and no line end, so the file may be cut off: copy it again. If the row is complete, add a line end`,
+    );
+  }
+
+  private refuseTotals([total, ...others]: readonly Total[]): void {
+    if (total === undefined) return;
+    const { line, sign } = total;
+    const reason =
+      'label' in sign
+        ? `has the label ${shown(sign.label)}`
+        : `has the sum of the column ${shown(sign.column)}`;
+    const more = others.length === 0 ? '' : `. Other such lines: ${firstFew(others.map((one) => one.line))}`;
+    throw new CadreError(
+      'InputInvalid',
+      `Line ${line} of ${this.source.name} ${reason}, so it looks like a total: delete that line. If it is a real row, add --accept-line ${line} (\`acceptLines\` in code)${more}`,
     );
   }
 

@@ -1,0 +1,140 @@
+/** Finds the lines of a table that add up other lines. A batch would pay such a sum again. */
+import { type DecimalSeparator, readNumber } from '../../../../core/text/typed-number';
+import { type TableRecord, isFilled, isValue } from './table-header';
+
+export interface Total {
+  readonly line: number;
+  /** Its label, or the name of the column that it adds up. */
+  readonly sign: { readonly label: string } | { readonly column: string };
+}
+
+const WORDS = [
+  '(?:sub|sous)?[- ]?tota+l[est]?|sum|summe|somme|gesamt|insgesamt|zwischensumme|endsumme',
+  'gesamt(?:summe|betrag|ergebnis)|i alt|yhteensä|razem|celkem|összesen|toplam|итого|всего',
+  '[合总總総小][计計]|합계|소계',
+].join('|');
+/** A cell that has only such a word, as in `Grand total (USD):`. */
+const LABEL = new RegExp(
+  `^[^\\p{L}\\d]*(?:grand )?(?:${WORDS})(?: (?:général|general|geral|amount))?\\s*(?:\\([^)]*\\))?[^\\p{L}\\d]*$`,
+  'iu',
+);
+/** `Total March` is a label, but `Total Wine` and `Suma` are names. Only the numbers tell them apart. */
+const POSSIBLE_LABEL = new RegExp(`(?<!\\p{L})(?:${WORDS}|summ?a|somm?a|ergebnis)(?!\\p{L})`, 'iu');
+const CELL_MAXIMUM_LENGTH = 60;
+/** Fewest numbers that a line without a label must add up. Sums of two occur by chance. */
+const ADDENDS_MINIMUM = 3;
+const DECIMALS: readonly DecimalSeparator[] = ['.', ','];
+
+/** The value of a cell with a decimal point, and with a decimal comma. They differ only for texts like `1.234`. */
+type Amount = readonly number[];
+/** The amounts of a line by the indexes of their columns. */
+type Amounts = ReadonlyMap<number, Amount>;
+
+export class Totals {
+  private readonly found: Total[] = [];
+  private readonly all = new Sums();
+  private sinceTotal = new Sums();
+  /** A labelled first row. It is a total only if it adds up the others. */
+  private first: { readonly total: Total; readonly amounts: Amounts } | undefined;
+  /** A line that is a total unless further rows follow. */
+  private last: Total | undefined;
+  private count = 0;
+
+  /** `accepted`: the lines that the user has declared to be rows. */
+  constructor(
+    private readonly columns: readonly string[],
+    private readonly accepted: readonly number[],
+  ) {}
+
+  add({ line, cells }: TableRecord): void {
+    const amounts = this.readAmounts(cells);
+    const text = cells.find((cell) => isFilled(cell) && !isValue(cell) && !readAmount(cell))?.trim() ?? '';
+    const label = text.length > CELL_MAXIMUM_LENGTH ? '' : text;
+    const labelled = { line, sign: { label } };
+    const isFirst = this.count === 0;
+    this.count += 1;
+    // Footers follow a total, and have only one cell.
+    if (amounts.size > 0 || (this.columns.length === 1 && isFilled(cells[0] ?? ''))) this.last = undefined;
+    else if (cells.filter(isFilled).length > 1 && this.last && 'label' in this.last.sign)
+      this.last = undefined;
+    if (this.accepted.includes(line)) return this.addRow(amounts);
+    const hasLabel = LABEL.test(label);
+    const mayHaveLabel = hasLabel || POSSIBLE_LABEL.test(label);
+    if (isFirst && mayHaveLabel) {
+      this.first = { total: labelled, amounts };
+      return;
+    }
+    const addsUp = (sums: Sums): boolean => sums.findColumn(amounts, 2) !== undefined;
+    if ((hasLabel && amounts.size > 0) || (mayHaveLabel && [this.all, this.sinceTotal].some(addsUp))) {
+      this.found.push(labelled);
+      this.sinceTotal = new Sums();
+      return;
+    }
+    const column = this.all.findColumn(amounts, ADDENDS_MINIMUM, this.first?.amounts);
+    if (column !== undefined) this.last = { line, sign: { column: this.columns[column] ?? '' } };
+    else if (hasLabel && text === cells.find(isFilled)?.trim()) this.last = labelled;
+    this.addRow(amounts);
+  }
+
+  /** Returns the totals of the whole table, in order. */
+  list(): Total[] {
+    const { first, last } = this;
+    const isOnTop = first !== undefined && this.all.findColumn(first.amounts, 2) !== undefined;
+    return [...(isOnTop ? [first.total] : []), ...this.found, ...(last === undefined ? [] : [last])];
+  }
+
+  private addRow(amounts: Amounts): void {
+    this.all.add(amounts);
+    this.sinceTotal.add(amounts);
+  }
+
+  private readAmounts(cells: readonly string[]): Amounts {
+    const amounts = new Map<number, Amount>();
+    for (const [index, cell] of cells.entries()) {
+      const amount = this.columns[index]?.toLowerCase() === 'id' ? undefined : readAmount(cell);
+      if (amount !== undefined) amounts.set(index, amount);
+    }
+    return amounts;
+  }
+}
+
+/** The sums of some lines by column. Zeros do not count, so a column of 0 and 1 rarely looks like a sum. */
+class Sums {
+  private readonly columns = new Map<number, { readonly sums: Amount; readonly addends: number }>();
+
+  add(amounts: Amounts): void {
+    for (const [column, amount] of amounts) {
+      if (amount[0] === 0) continue;
+      const { sums = [], addends = 0 } = this.columns.get(column) ?? {};
+      this.columns.set(column, {
+        sums: amount.map((one, at) => one + (sums[at] ?? 0)),
+        addends: addends + 1,
+      });
+    }
+  }
+
+  /** Returns a column in which `amounts` has the nonzero sum of at least `minimum` numbers. `extra`: a further line. */
+  findColumn(amounts: Amounts, minimum: number, extra?: Amounts): number | undefined {
+    for (const [column, amount] of amounts) {
+      const { sums = [], addends = 0 } = this.columns.get(column) ?? {};
+      const more = extra?.get(column) ?? [];
+      if (addends + (more[0] ? 1 : 0) < minimum) continue;
+      const isSum = (one: number, at: number): boolean =>
+        Math.abs((sums[at] ?? 0) + (more[at] ?? 0) - one) < Math.abs(one) * 1e-9;
+      if (amount.some(isSum)) return column;
+    }
+    return undefined;
+  }
+}
+
+/** Also reads currency signs, and the negative numbers of accounting programs. */
+function readAmount(cell: string): Amount | undefined {
+  if (cell.length > CELL_MAXIMUM_LENGTH || !/\d/.test(cell)) return undefined;
+  const text = cell.replace(/\p{Sc}|^[A-Z]{3} | [A-Z]{3}$/u, '').trim();
+  const number = readNumber(text.replace(/^\((.+)\)$|^(.+)-$/, '-$1$2'));
+  if (number === undefined) return undefined;
+  return DECIMALS.map((decimal) => {
+    if (number.kind === 'certain') return number.value;
+    return decimal === number.separator ? number.asDecimals : number.asThousands;
+  });
+}
