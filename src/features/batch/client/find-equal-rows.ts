@@ -88,7 +88,7 @@ async function matchRecentBatches(
 async function listPositions(rows: StoredRows, format: TableFormat): Promise<Positions> {
   const fingerprints = await fingerprintRows(rows, format);
   // The first of several equal rows is named.
-  return new Map(Array.from(fingerprints, (one, index) => [one, index + 1] as const).reverse());
+  return new Map(Array.from(fingerprints, (one, index) => [one, index + 1] as const).toReversed());
 }
 
 async function fingerprintBatch({ artifacts }: BatchClient, { input }: RecentBatch): Promise<Uint8Array> {

@@ -88,7 +88,7 @@ export class RecentBatches {
   private async listRecords(work: BatchWork): Promise<string[]> {
     const records = await listByAge(this.store, workFolder(this.client, work));
     const last = new Map<string, string>();
-    for (const { name } of records.reverse())
+    for (const { name } of records.toReversed())
       if (!name.endsWith(FINGERPRINTS) && !last.has(folderOf(name))) last.set(folderOf(name), name);
     return [...last.values()];
   }

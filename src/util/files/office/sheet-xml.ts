@@ -12,7 +12,7 @@ export function listNumberFormats(styles: string): NumberFormat[] {
   const codes = new Map(
     splitElements(styles, 'numFmt')
       .map((format) => [readAttribute(format, 'numFmtId'), readAttribute(format, 'formatCode')] as const)
-      .reverse(),
+      .toReversed(),
   );
   const [cellStyles = ''] = splitElements(styles, 'cellXfs');
   return splitElements(cellStyles, 'xf').map((style) => {

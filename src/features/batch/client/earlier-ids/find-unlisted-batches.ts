@@ -18,13 +18,13 @@ export async function findUnlistedBatches(
 ): Promise<{ readonly id: string; readonly input: BatchInput }[]> {
   const records = (await listByAge(store, BATCH_INDEX_FOLDER)).slice(-RECORDS_MAXIMUM);
   const ids = await mapConcurrently(records, READS_AT_ONCE, ({ name }) => findIds(store, name));
-  const newestFirst = [...new Set(ids.flat().reverse())];
+  const newestFirst = [...new Set(ids.flat().toReversed())];
   const batches = await mapConcurrently(newestFirst, READS_AT_ONCE, async (id) => {
     // The records of other teams have other names.
     const last = (await new BatchIndex(client).recordsOf(id)).at(-1);
     return last === undefined ? [] : [{ id, input: last.input }];
   });
-  return batches.flat().reverse();
+  return batches.flat().toReversed();
 }
 
 /** Returns the ids that a record of the index may belong to. */
