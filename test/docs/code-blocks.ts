@@ -79,7 +79,9 @@ export function compileCodeBlocks(pages: readonly string[], read: ReadPage = rea
  */
 function writeCodeBlocks(project: string, pages: readonly string[], read: ReadPage): void {
   const files = pages.flatMap((page) => {
-    const blocks = codeBlocks(page, read).filter(({ language }) => ['ts', 'js'].includes(language));
+    const blocks = codeBlocks(page, read).filter(
+      ({ language, note }) => ['ts', 'js'].includes(language) && !note?.startsWith('needs: '),
+    );
     const named = new Map<string, string>();
     for (const { code } of blocks.toReversed()) {
       const name = readName(code);

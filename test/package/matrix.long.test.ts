@@ -2,6 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
+import { cacheFolder } from '../../src/storage/folders';
+import { codeBlocks } from '../docs/code-blocks';
 import { ROOT } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
 import { InstalledProject, packRepository } from '../support/installed-project';
@@ -219,6 +221,39 @@ describe('with the SDK of the repository', () => {
     );
     await expect(project.run(process.execPath, '--test', 'agents.test.mjs')).resolves.toMatch(/pass 1\b/);
   });
+
+  test(
+    "Vitest runs the testing guide's sample and a whole team, and a test without `config` is refused",
+    async () => {
+      const flags = ['--ignore-scripts', '--no-audit', '--no-fund', '--fetch-timeout=120000'];
+      await project.install('npm', 'install', ...flags, 'vitest@latest');
+      const blocks = codeBlocks('docs/guides/testing.md');
+      for (const name of ['cadre.config.ts', 'model.ts', 'complaint.test.ts']) {
+        const block = blocks.find(({ code }) => code.startsWith(`// ${name}\n`));
+        project.folder.write(`guide/${name}`, block?.code ?? '');
+      }
+      project.folder.write(
+        'guide/team.test.ts',
+        `import { TestCadre, callTask, crashTest } from 'cadre/testing';
+    import { expect, test } from 'vitest';
+    import config from './cadre.config';
+    test('refuses a path', async () => {
+      const options = { config: 'guide/cadre.config.ts' };
+      await expect(callTask('complaint', {}, options)).rejects.toThrow('Under Vitest');
+      await expect(crashTest('complaint', {}, { ...options, check() {} })).rejects.toThrow('Under Vitest');
+    });
+    test('runs a team', async () => {
+      const team = await TestCadre.create(config);
+      const task = await team.client.start('complaint', { order: 'A-17' });
+      expect(await team.asked(task, 'support')).toMatchObject({ name: '2.approval' });
+      await team.close();
+    }, 120_000);`,
+      );
+      const vitest = [`CADRE_CACHE=${cacheFolder()}`, 'NO_COLOR=1', 'node_modules/.bin/vitest'];
+      expect(await project.run('env', ...vitest, 'run', '--dir', 'guide')).toMatch(/Tests +3 passed/);
+    },
+    10 * MINUTES,
+  );
 
   test('a missing package of the SDK is one line with the command that installs it', async () => {
     const client = join(project.folder.path, 'node_modules', '@temporalio', 'client');

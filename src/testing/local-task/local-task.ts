@@ -22,7 +22,7 @@ import { readScope } from '../../core/task/task-scope';
 import { CadreError, inputInvalid, isCadreError } from '../../core/errors/failures';
 import { PERSON, MAP_WORKFLOW } from '../../core/naming/names';
 import type { TaskEvent } from '../../core/event-log/event';
-import { makeGoal } from '../../core/task/input';
+import { type TaskInput, makeGoal, parseTaskInput } from '../../core/task/input';
 import type { Plan } from '../../core/task/plan';
 import { startEvents } from '../../core/event-log/start-events';
 import type { TaskState } from '../../core/event-log/state';
@@ -32,9 +32,10 @@ import { openModelAccess } from '../../models/frameworks/open-model-access';
 import type { ArtifactStore } from '../../storage/artifact-store';
 import { storeFiles } from '../../storage/store-file';
 import { warnOfIgnored } from '../../util/warn-of-options';
-import { type LoadedConfig, importConfig, resolveConfig } from '../../assembly/config';
+import type { LoadedConfig } from '../../assembly/config';
 import { type CallOptions, TEST_ROOT, answering } from '../call-agent';
 import { createTestActivity } from '../test-activity';
+import { loadTestConfig } from './load-test-config';
 import { MemoryRecord } from './memory-record';
 import type { AgentStores } from '../../activities/attempt/run-attempt';
 import { Isolation } from '../../activities/local-run/isolation';
@@ -45,7 +46,7 @@ import { keepActMark } from '../../activities/definition/built-in-mark';
 
 /** Options that `callTask` and `crashTest` have in common. */
 export interface LocalTaskOptions extends Pick<CallOptions, 'answers' | 'context' | 'tenant'> {
-  /** The configuration, or the path of its file. Default: the file in the working directory. */
+  /** The configuration, or the path of its file. Default: the file in the working directory. Under Vitest, import it. */
   readonly config?: string | CadreConfig;
   readonly budget?: Budget;
   /** Answers to approvals, by step id. `map.refund` is the step `refund` in all rows of `map`. Default: `yes`. */
@@ -99,10 +100,7 @@ export class LocalTask {
     artifacts: ArtifactStore,
     options: LocalTaskOptions,
   ): Promise<LocalTask> {
-    const config =
-      typeof options.config === 'object'
-        ? resolveConfig(options.config, process.cwd())
-        : await importConfig(options.config);
+    const config = await loadTestConfig(owner, options.config);
     warnOfIgnored(owner, config, ['onQuestion', 'onEnd', 'onTurnEnd'], 'use TestCadre to test hooks');
     const budget = options.budget && readBudget(options.budget);
     const agents = agentsByName(config.agents.map(withoutPool));
@@ -112,11 +110,19 @@ export class LocalTask {
       throw new CadreError('InputInvalid', message);
     }
     const defined = taskNamed(tasks, task);
-    const input = await storeFiles(artifacts, given);
+    const stored = await storeFiles(artifacts, given);
+    const checked = parseTaskInput({
+      goal: makeGoal(task, stored),
+      generatedGoal: true,
+      task,
+      input: stored,
+    });
+    // A worker gets the input as JSON, so a `Date` arrives as a text.
+    const { goal, input } = JSON.parse(JSON.stringify(checked)) as TaskInput;
     const plan = await (defined.run ? planFunction(defined, input, artifacts) : planOf(defined, input));
     const policies = defined.run ? {} : checkedPolicies(plan, agents);
     checkSteps(plan, options.approvals ?? {}, false);
-    const start = { goal: makeGoal(task, input), generatedGoal: true, budget, ...readScope(options) };
+    const start = { goal, generatedGoal: true, budget, ...readScope(options) };
     const queue = await queueField(defined, input, plan, artifacts);
     const events: TaskEvent[] = [{ type: 'planned', plan, policies, by: task, term: 1, ...queue }];
     for (const [index, { name, data }] of (options.messages ?? []).entries()) {

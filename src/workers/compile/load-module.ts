@@ -74,7 +74,7 @@ function disableServerOnly(file: string): void {
   }
 }
 
-function isTypeScript(file: string): boolean {
+export function isTypeScript(file: string): boolean {
   return /\.[cm]?tsx?$/.test(file);
 }
 
