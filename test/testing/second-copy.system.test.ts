@@ -24,6 +24,6 @@ test('a test in Node does not run a second copy of a module that it has imported
     const { default: config } = await import('./cadre.config.ts');
     console.log(await callTask('pay', null, { config }));`,
   );
-  const { stdout } = await new Cli(folder).spawn(process.execPath, ['pay.mjs']).ended;
+  const { stdout } = await new Cli(folder, {}).spawn(process.execPath, ['pay.mjs']).ended;
   expect(stdout).toMatch(/^The test imports bank\.ts, .* second copy.*\nfake\n$/);
 });

@@ -44,7 +44,7 @@ export async function loadTestConfig(owner: string, given?: string | CadreConfig
 
 /** Child processes inherit Jest's variable, but not its sandbox, in which Node's functions come from another realm. */
 function isInJest(): boolean {
-  return process.env['JEST_WORKER_ID'] !== undefined && !((dirname as unknown) instanceof Function);
+  return process.env['JEST_WORKER_ID'] !== undefined && dirname.constructor !== Function;
 }
 
 function requireInJest(file: string, refusal: (problem: string, cause: unknown) => CadreError): LoadedConfig {

@@ -1,6 +1,7 @@
 // `cadre batch` with --check, --limit and --update, against a real server.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeWorkbook } from '../client/make-workbook';
 import { CliStage } from '../../../support/cli-stage';
 
 let cli: CliStage;
@@ -100,4 +101,23 @@ test('an update after a crash runs no row with its old input', async () => {
   expect(await batch('crash.csv', 'p,1 q,2 r,2', '--rerun-changed')).toMatchObject({ code: 0 });
   expect(read('greeted')).toBe('r');
   expect(read('crash.csv.results.jsonl')).toMatch(/p1[^]*q2[^]*r2/);
+}, 120_000);
+
+test('a renamed file is refused before its batch starts, and continues the earlier one', async () => {
+  const { batch: id } = JSON.parse((await batch('may.csv', 's,1', '--json')).stdout) as { batch: string };
+  const copy = await batch('may (1).csv', 's,1 t,1');
+  expect([copy.code, copy.stdout + copy.stderr]).toEqual([2, expect.stringContaining(`--update --id ${id}`)]);
+  expect(await batch('may (1).csv', 's,1 t,1', '--update', '--id', id)).toMatchObject({ code: 0 });
+  expect(read('greeted')).toBe('t');
+}, 120_000);
+
+test('each sheet of a workbook is its own file, and --accept-line runs a line like a total', async () => {
+  const header = ['id', 'n'];
+  const sheets = { May: [header, ['u', 1]], June: [header, ['u', 2], ['Sum', 3]] };
+  writeFileSync(join(cli.folder.path, 'months.xlsx'), makeWorkbook(sheets));
+  const run = (...flags: string[]) => cli.run(['batch', 'months.xlsx', '--task', 'pay', ...flags]);
+  expect(await run('--sheet', 'May')).toMatchObject({ code: 0 });
+  expect(await run('--sheet', 'June', '--check')).toMatchObject({ code: 2 });
+  expect(await run('--sheet', 'June', '--accept-line', '3')).toMatchObject({ code: 0 });
+  expect(read('months.xlsx.results.jsonl')).toMatch(/u2[^]*Sum3/);
 }, 120_000);
