@@ -106,7 +106,7 @@ test('an update after a crash runs no row with its old input', async () => {
 test('a renamed file is refused before its batch starts, and continues the earlier one', async () => {
   const { batch: id } = JSON.parse((await batch('may.csv', 's,1', '--json')).stdout) as { batch: string };
   const copy = await batch('may (1).csv', 's,1 t,1');
-  expect([copy.code, copy.stdout + copy.stderr]).toEqual([2, expect.stringContaining(`--update --id ${id}`)]);
+  expect([copy.code, copy.stdout + copy.stderr]).toEqual([1, expect.stringContaining(`--update --id ${id}`)]);
   expect(await batch('may (1).csv', 's,1 t,1', '--update', '--id', id)).toMatchObject({ code: 0 });
   expect(read('greeted')).toBe('t');
 }, 120_000);
