@@ -90,9 +90,7 @@ test('equal rows run if they only read, had no effect, or belong to another tena
   expect(await run(file('name,amount Ada,1 Cy,-1'))).toBe('Ada:1USD');
   expect(await run(file('name,amount Ada,2 Cy,-1'))).toBe('Ada:2USD');
   expect(await run(file('name,amount Ada,1', { tenant: randomUUID() }))).toBe('Ada:1USD');
-  expect(await run(file('name,amount Ada,1', { context: { user: { id: 'ada' } } as never }))).toBe(
-    'Ada:1USD',
-  );
+  expect(await run(file('name,amount Ada,1', { context: { user: { id: 'ada' } } }))).toBe('Ada:1USD');
 });
 
 describe('a caller with the definitions refuses before the start', () => {

@@ -67,7 +67,8 @@ async function runTasks(count: number): Promise<void> {
 }
 
 async function runRows(count: number): Promise<void> {
-  const batch = await client.batch({ task: 'sync', rows: Array.from({ length: count }, (_, n) => ({ n })) });
+  const rows = Array.from({ length: count }, (_, n) => ({ n }));
+  const batch = await client.batch({ id: `rows-${count}`, task: 'sync', rows });
   for await (const result of batch) expect(result.kind).toBe('completed');
 }
 
