@@ -5,12 +5,13 @@
  * 1. Each program gets its own process group. When the program has ended, the rest of the group is ended,
  *    too.
  * 2. To end a group, it gets SIGTERM, and SIGKILL 2 s later. This happens after an abort, after too much
- *    output, and after the end of the program.
+ *    output, after the end of the program, and when the worker dies.
  * 3. Output above the limit is not kept in memory.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { pollUntil, within } from '../../util/waiting';
+import { ProcessGroup } from '../../util/process-group';
+import { within } from '../../util/waiting';
 
 export interface Program {
   /** Name that is looked up in the PATH of `environment`, or an absolute path. */
@@ -39,14 +40,8 @@ interface NotStarted {
   readonly error: NodeJS.ErrnoException;
 }
 
-/** Time from SIGTERM to SIGKILL in ms. Output may also stay open for this time after the program's end. */
-const GRACE = 2000;
-/**
- * Maximum wait after SIGKILL in ms. An ended process still exists until its parent has read its exit code.
- */
-const KILL_WAIT = 200;
-/** Interval in ms at which a group is checked for remaining processes. */
-const POLL_INTERVAL = 20;
+/** Time in ms for which the output may stay open after the program's end. */
+const OUTPUT_WAIT = 2000;
 
 /**
  * Runs `program` until it ends. If its signal aborts, ends the program and then throws the reason of the
@@ -76,7 +71,7 @@ export async function runProgram(program: Program): Promise<ProgramEnd> {
       : { kind: 'killed', by: end };
   } finally {
     signal.removeEventListener('abort', stop);
-    group.release();
+    await group.end();
     // A process that left the group may keep these streams open.
     child.stdout.destroy();
     child.stderr.destroy();
@@ -110,7 +105,7 @@ async function started(program: Program): Promise<Start> {
 async function endOf(child: Child): Promise<number | NodeJS.Signals> {
   const closed = once(child, 'close');
   const [code, by] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
-  await within(closed, GRACE);
+  await within(closed, OUTPUT_WAIT);
   return by ?? code ?? 0;
 }
 
@@ -138,53 +133,5 @@ class Output {
     if (!this.isTooLong) return void this.chunks.push(chunk);
     this.chunks.length = 0;
     this.onTooLong();
-  }
-}
-
-/** Leaders of the process groups that are running. They are killed when the worker exits. */
-const running = new Set<number>();
-
-function killAll(): void {
-  for (const leader of running) send(leader, 'SIGKILL');
-}
-
-/** Process group of a program. A child process can leave it. */
-class ProcessGroup {
-  private ending: Promise<void> | undefined;
-
-  constructor(private readonly leader: number) {
-    if (running.size === 0) process.once('exit', killAll);
-    running.add(leader);
-  }
-
-  /** Ends all processes of the group. Resolves when none is left, or after 2.2 s. */
-  end(): Promise<void> {
-    this.ending ??= this.endAll();
-    return this.ending;
-  }
-
-  release(): void {
-    running.delete(this.leader);
-    if (running.size === 0) process.removeListener('exit', killAll);
-  }
-
-  private async endAll(): Promise<void> {
-    if (!send(this.leader, 'SIGTERM') || (await this.isGone(GRACE))) return;
-    send(this.leader, 'SIGKILL');
-    await this.isGone(KILL_WAIT);
-  }
-
-  /** Waits until no process of the group is left. Returns false if that takes longer than `wait` ms. */
-  private isGone(wait: number): Promise<boolean> {
-    return pollUntil(() => !send(this.leader, 0), { interval: POLL_INTERVAL, timeLimit: wait });
-  }
-}
-
-/** Sends a signal to a process group. Returns false if the group does not exist. */
-function send(leader: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(-leader, signal);
-  } catch {
-    return false;
   }
 }

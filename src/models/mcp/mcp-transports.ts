@@ -10,6 +10,7 @@ import { STREAM_ENDED } from './mcp-failures';
 import { HIDDEN, type OAuthWatch } from './mcp-oauth';
 import { loadAuthProvider, loadHeaders } from './mcp-scope';
 import type { McpAddress, McpProgram, McpServer } from './mcp-server';
+import { ProgramTransport } from './program-transport';
 
 /** Starting a program may include its download. */
 export const OPENING_MILLISECONDS = 60_000;
@@ -17,46 +18,17 @@ export const OPENING_MILLISECONDS = 60_000;
 const RESPONSE_MAXIMUM_BYTES = 16 * 1024 * 1024;
 const OUTPUT_MAXIMUM_LENGTH = 2000;
 
-/** The process ids of running programs. They end with this process at the latest. */
-const PROGRAMS = new Set<number>();
-
 /** Creates the transport of a program. `stderr` gets the end of its error output, without secrets. */
 export async function makeProgramTransport(
-  { command, args = [], env = {}, cwd }: McpProgram,
+  program: McpProgram,
   secrets: Secrets,
   stderr: { text: string },
 ): Promise<Transport> {
-  const { StdioClientTransport, DEFAULT_INHERITED_ENV_VARS } = await import(
-    '@modelcontextprotocol/client/stdio'
-  );
-  class Program extends StdioClientTransport {
-    override async start(): Promise<void> {
-      await super.start();
-      const { pid } = this;
-      if (pid === null) return;
-      if (PROGRAMS.size === 0) process.once('exit', endPrograms);
-      PROGRAMS.add(pid);
-      const ended = this.onclose;
-      // oxlint-disable-next-line unicorn/prefer-add-event-listener -- a transport has no such method.
-      this.onclose = () => {
-        PROGRAMS.delete(pid);
-        if (PROGRAMS.size === 0) process.off('exit', endPrograms);
-        ended?.();
-      };
-    }
-  }
-  const program = new Program({
-    command,
-    args: [...args],
-    env: { ...withoutInherited(DEFAULT_INHERITED_ENV_VARS), ...env },
-    stderr: 'pipe',
-    ...omitUndefined({ cwd }),
-  });
-  program.stderr?.on('data', (chunk: Buffer) => {
+  const { ReadBuffer } = await import('@modelcontextprotocol/client');
+  return new ProgramTransport(program, new ReadBuffer(), (text) => {
     // Hide secrets before truncating, since a truncated secret would not be recognised.
-    stderr.text = lastCharacters(secrets.hide(stderr.text + chunk.toString()), OUTPUT_MAXIMUM_LENGTH);
+    stderr.text = lastCharacters(secrets.hide(stderr.text + text), OUTPUT_MAXIMUM_LENGTH);
   });
-  return program;
 }
 
 /** Creates the transport of an HTTP server, with the credentials of `scope`. */
@@ -95,18 +67,6 @@ export function collectSecrets(server: McpServer): Secrets {
     }
   } else for (const value of Object.values(server.env ?? {})) secrets.addParts(value, HIDDEN);
   return secrets;
-}
-
-/**
- * Returns the variables that the program must not inherit. The MCP client passes on more than PATH and HOME.
- * On Windows nothing is removed, since programs need those variables to start.
- */
-function withoutInherited(inherited: readonly string[]): Record<string, string> {
-  if (process.platform === 'win32') return {};
-  const kept = ['PATH', 'HOME'];
-  const left = inherited.filter((name) => !kept.includes(name)).map((name) => [name, undefined]);
-  // Node omits undefined variables, which the client's type does not allow.
-  return Object.fromEntries(left) as Record<string, string>;
 }
 
 function fetchWith(
@@ -154,14 +114,4 @@ function bounded(response: Response): Response {
     },
   });
   return new Response(response.body.pipeThrough(limit), response);
-}
-
-function endPrograms(): void {
-  for (const pid of PROGRAMS) {
-    try {
-      process.kill(pid);
-    } catch {
-      // The process has already exited.
-    }
-  }
 }
