@@ -1,4 +1,5 @@
 /** Finds the starts of a cron expression that a change of the clocks skips or repeats. */
+import { listValues, matchesField, splitFields, startsAtMostDaily } from '../core/time/cron';
 
 export interface AffectedStart {
   readonly kind: 'skipped' | 'repeated';
@@ -19,14 +20,6 @@ const DAYS_AHEAD = 366;
 const DAYS_OF_CYCLE = 12 * 366;
 const MONTHS = ['', 'jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
-const SHORTHANDS: Readonly<Record<string, string>> = {
-  '@yearly': '0 0 1 1 *',
-  '@annually': '0 0 1 1 *',
-  '@monthly': '0 0 1 * *',
-  '@weekly': '0 0 * * 0',
-  '@daily': '0 0 * * *',
-  '@midnight': '0 0 * * *',
-};
 
 /** Returns the first affected start of each change in the year after `now`. Hourly schedules lose no day, so they have none. */
 export function listAffectedStarts(cron: string, timeZone: string, now: number): AffectedStart[] {
@@ -43,9 +36,8 @@ export function findUnsafeHour(
   now: number,
 ): { readonly starts: AffectedStart[]; readonly safeHour: number | undefined } | undefined {
   const fields = splitFields(cron);
-  const [hour, ...otherHours] = listValues(fields[1] ?? '', 24);
-  if (hour === undefined || otherHours.length > 0 || listValues(fields[0] ?? '', 60).length > 1)
-    return undefined;
+  const [hour] = listValues(fields[1] ?? '', 24);
+  if (hour === undefined || !startsAtMostDaily(cron)) return undefined;
   const changes = listClockChanges(timeZone, now, DAYS_OF_CYCLE);
   const starts = findAffectedStarts(fields, changes);
   if (starts.length === 0) return undefined;
@@ -53,18 +45,6 @@ export function findUnsafeHour(
   const isSafe = (one: number): boolean =>
     findAffectedStarts(fields.with(1, String(one)), changes).length === 0;
   return { starts, safeHour: laterHours.find(isSafe) };
-}
-
-/** Returns the fields from the minute on. */
-function splitFields(cron: string): string[] {
-  const fields = (SHORTHANDS[cron.trim()] ?? cron).trim().toLowerCase().split(/\s+/);
-  // An expression with seven fields starts with the second.
-  return fields.length === 7 ? fields.slice(1) : fields;
-}
-
-/** Returns the numbers below `count` that `field` matches. */
-function listValues(field: string, count: number): number[] {
-  return Array.from({ length: count }, (_, value) => value).filter((value) => matchesField(field, value, 0));
 }
 
 function findAffectedStarts(fields: readonly string[], changes: readonly ClockChange[]): AffectedStart[] {
@@ -86,18 +66,6 @@ function findAffectedStarts(fields: readonly string[], changes: readonly ClockCh
     if (start === undefined) return [];
     const time = start.toISOString().slice(0, 16).replace('T', ' ');
     return [{ kind: after > before ? 'skipped' : 'repeated', time }];
-  });
-}
-
-/** `field` is a list of values, ranges and steps, such as `1-5,10/2`. `lowest` is the first value of `*`. */
-function matchesField(field: string, value: number, lowest: number, names: readonly string[] = []): boolean {
-  const parse = (text: string): number =>
-    /^\d+$/.test(text) ? Number(text) : names.indexOf(text.slice(0, 3));
-  return field.split(',').some((part) => {
-    const [range = '', step] = part.split('/');
-    const [from = lowest, to] = range === '*' ? [lowest, Infinity] : range.split('-').map(parse);
-    const last = to ?? (step === undefined ? from : Infinity);
-    return value >= from && value <= last && (value - from) % Number(step ?? 1) === 0;
   });
 }
 

@@ -1,5 +1,6 @@
 /** Warns of schedules that do not start as declared, and refuses those that would lose a start. */
 import { CadreError } from '../core/errors/failures';
+import { countOf } from '../core/text/count-of';
 import type { DeclaredSchedule, ScheduleStatus } from '../core/time/schedule';
 import { type AffectedStart, findUnsafeHour, listAffectedStarts } from './daylight-saving';
 
@@ -11,12 +12,14 @@ const REASONS = {
 
 const CLOCK_EFFECTS = { skipped: 'skips its start', repeated: 'may start twice' };
 
-/** Returns the warning for a schedule that differs from the configuration, never starts, or is affected by daylight saving time. */
+/** Returns the warning for a schedule that differs from the configuration, is late, never starts, or is affected by daylight saving time. */
 export function scheduleWarning(status: ScheduleStatus, now: number): string | undefined {
-  const { task, state, pending, nextAt, cron, timeZone } = status;
+  const { task, state, pending, nextAt, cron, timeZone, waiting, lastTask } = status;
   if (pending !== undefined)
     return `The schedule of "${task}" ${REASONS[pending]}. Run \`cadre schedules apply\`.`;
   if (state !== 'active') return undefined;
+  if (waiting !== undefined && lastTask !== undefined)
+    return `The schedule of "${task}" is ${countOf(waiting, 'start')} behind, because its last task is still open. See \`cadre show ${lastTask}\`.`;
   if (nextAt === undefined) return `The schedule of "${task}" matches no future time. Correct its \`cron\`.`;
   const starts = listAffectedStarts(cron, timeZone, now);
   if (starts.length === 0) return undefined;

@@ -5,6 +5,7 @@ import {
   type ScheduleHandle,
   ScheduleNotFoundError,
   type ScheduleOptions,
+  type ScheduleOverlapPolicy,
 } from '@temporalio/client';
 import { failureInfo } from '../core/errors/failure-info';
 import { CadreError, inputInvalid } from '../core/errors/failures';
@@ -17,6 +18,7 @@ import {
   validName,
 } from '../core/naming/names';
 import { omitUndefined } from '../core/values/omit-undefined';
+import { CRON_MEMO, startsAtMostDaily } from '../core/time/cron';
 import type {
   DeclaredSchedule,
   SchedulableTask,
@@ -38,8 +40,6 @@ import { escapedLine } from '../core/text/details-text';
 
 type Settings = DeclaredSchedule['settings'];
 
-/** The server keeps only a parsed form of a cron expression, so this memo of the action has its text. */
-const CRON_MEMO = 'cron';
 const CONCURRENT_READS = 8;
 
 /** The Temporal Schedules that start the tasks of a team. No method needs a worker. */
@@ -64,8 +64,10 @@ export class Schedules {
       if (scheduleId.startsWith(this.prefix)) names.add(scheduleId.slice(this.prefix.length));
     }
     const statuses = await mapConcurrently([...names].sort(), CONCURRENT_READS, async (task) => {
-      const applied = await this.read(task);
-      return tasks === undefined ? applied : compare(task, applied, declared.get(task));
+      const applied = await this.describe(task);
+      return tasks === undefined
+        ? applied && statusOf(task, applied)
+        : compare(task, applied, declared.get(task));
     });
     return statuses.filter((status) => status !== undefined);
   }
@@ -120,8 +122,8 @@ export class Schedules {
 
   private async operate(task: string, how: 'pause' | 'unpause'): Promise<ScheduleStatus> {
     await this.handle(validName('task', task))[how]().catch(unlessMissing);
-    const status = await this.read(task);
-    if (status !== undefined) return status;
+    const description = await this.describe(task);
+    if (description !== undefined) return statusOf(task, description);
     throw inputInvalid('the name', 'that of a task with an applied schedule (see `cadre schedules`)', task);
   }
 
@@ -129,9 +131,8 @@ export class Schedules {
     return this.client.schedule.getHandle(`${this.prefix}${task}`);
   }
 
-  private async read(task: string): Promise<ScheduleStatus | undefined> {
-    const description = await this.handle(task).describe().catch(unlessMissing);
-    return description && statusOf(task, description);
+  private describe(task: string): Promise<ScheduleDescription | undefined> {
+    return this.handle(task).describe().catch(unlessMissing);
   }
 
   private async write(task: string, options: ScheduleOptions): Promise<void> {
@@ -139,7 +140,12 @@ export class Schedules {
     try {
       await this.client.schedule.create(options).catch((error: unknown) => {
         if (!(error instanceof ScheduleAlreadyRunning)) throw error;
-        return this.handle(task).update(({ state, policies }) => ({ spec, action, state, policies }));
+        return this.handle(task).update(({ state, policies }) => ({
+          spec,
+          action,
+          state,
+          policies: { ...policies, ...options.policies },
+        }));
       });
     } catch (cause) {
       // The SDK reports some of the server's rejections as a TypeError.
@@ -166,7 +172,7 @@ export class Schedules {
     return {
       scheduleId: `${this.prefix}${task}`,
       spec: { cronExpressions: [cron], timezone: timeZone },
-      policies: { overlap: 'SKIP' },
+      policies: { overlap: chooseOverlap(cron) },
       action: {
         type: 'startWorkflow',
         workflowType: TASK_WORKFLOW,
@@ -190,7 +196,12 @@ export class Schedules {
 
 reportLostServer(Schedules);
 
-function statusOf(task: string, { action, spec, state, info }: ScheduleDescription): ScheduleStatus {
+/** A daily start has the work of its day, so it waits for the previous task. A poll is covered by the next one. */
+function chooseOverlap(cron: string): ScheduleOverlapPolicy {
+  return startsAtMostDaily(cron) ? 'BUFFER_ALL' : 'SKIP';
+}
+
+function statusOf(task: string, { action, spec, state, info, raw }: ScheduleDescription): ScheduleStatus {
   const { input, budget, context, tenant } = (action.args?.[0] ?? {}) as Partial<TaskInput>;
   const cron = action.memo?.[CRON_MEMO];
   return {
@@ -205,17 +216,24 @@ function statusOf(task: string, { action, spec, state, info }: ScheduleDescripti
       tenant,
       nextAt: state.paused ? undefined : info.nextActionTimes[0]?.getTime(),
       lastTask: info.recentActions.at(-1)?.action.workflow.workflowId,
+      waiting: Number(raw.info?.bufferSize ?? 0) || undefined,
     }),
     skipped: info.numActionsSkippedOverlap,
   };
 }
 
-function compare(task: string, applied?: ScheduleStatus, declared?: Settings): ScheduleStatus | undefined {
-  if (applied === undefined)
+function compare(
+  task: string,
+  description?: ScheduleDescription,
+  declared?: Settings,
+): ScheduleStatus | undefined {
+  if (description === undefined)
     return declared && { task, state: 'notApplied', ...declared, skipped: 0, pending: 'create' };
+  const applied = statusOf(task, description);
   if (declared === undefined) return { ...applied, pending: 'delete' };
   const { cron, timeZone, input, budget, context, tenant } = applied;
   const isSame =
+    description.policies.overlap === chooseOverlap(cron) &&
     canonicalJson({ cron, timeZone, input, budget, context, tenant }) === canonicalJson(declared);
   return isSame ? applied : { ...applied, pending: 'update' };
 }

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { defineTask } from '../../src/activities/tasks/define-task';
 import { step } from '../../src/activities/tasks/step';
 import { CadreClient } from '../../src/assembly/cadre-client';
+import { Schedules } from '../../src/client/schedules';
 import type { Schedule } from '../../src/core/time/schedule';
 import { agent } from '../support/agents';
 import { Cli, ROOT, until } from '../support/cli';
@@ -27,11 +28,25 @@ const tasks = [
   defineTask({ ...common, name: 'planned', schedule: often, plan: (input) => step(writer, input) }),
   defineTask({ ...common, name: 'coded', schedule: often, workflow: longEnough }),
 ];
+const DAY = 24 * 60 * 60 * 1000;
+/** Returns its first time, unless its deadline passes before a message arrives. */
+const clocked = (name: string, cron: string) =>
+  defineTask({
+    ...common,
+    name,
+    schedule: { ...YEARLY, cron },
+    run(_input, { now, receive, sleep }) {
+      const began = now();
+      return Promise.race([receive('go').then(() => began), sleep('1 hour').then(() => 'too late')]);
+    },
+  });
+// Neither schedule starts by itself during the tests.
+const [daily, hourly] = [clocked('daily', '0 9 1-3 1 *'), clocked('hourly', '0 9-10 1 1 *')];
 
 let cadre: ServerCadre;
 beforeAll(async () => {
   cadre = await startServerCadre([writer], {
-    tasks,
+    tasks: [...tasks, daily, hourly],
     workflowsPath: join(__dirname, 'schedule-workflows.ts'),
   });
 });
@@ -115,6 +130,46 @@ test('tasks of all kinds start with their budget, are listed, and do not overlap
   expect(goals).toEqual(new Set(tasks.map(({ name }) => `${name}: letters 1`)));
   const fork = await client.fork(ids[1] as string, { at: { number: 3 }, repeatEffects: true });
   expect(await client.task(fork.id).result()).toBe('text');
+});
+
+test('apply lets the daily schedule of an earlier release run late, and keeps its other policies', async () => {
+  const schedules = new Schedules(cadre.client.temporal, 'earlier');
+  await schedules.apply([digest()]);
+  const handle = cadre.client.temporal.schedule.getHandle('earlier.schedule.digest');
+  await handle.update((all) => ({ ...all, policies: { overlap: 'SKIP', pauseOnFailure: true } }));
+  expect(await schedules.warnings([digest()])).toEqual([expect.stringContaining('cadre schedules apply')]);
+  expect(await schedules.apply([digest()])).toMatchObject([{ change: 'update' }]);
+  expect((await handle.describe()).policies).toMatchObject({ overlap: 'BUFFER_ALL', pauseOnFailure: true });
+});
+
+test('daily starts wait for the open task, and run oldest first with their own time and full deadlines', async () => {
+  const { client } = cadre;
+  const first = Date.parse('2025-01-01T09:00:00Z');
+  await client.schedules.apply([daily, hourly]);
+  for (const { name } of [daily, hourly]) {
+    // Without `overlap`, a backfill follows the policy of the schedule.
+    const handle = client.temporal.schedule.getHandle(`${client.cadre}.schedule.${name}`);
+    await handle.backfill({ start: new Date(first - 1000), end: new Date(first + 3 * DAY) });
+  }
+  const readStatus = async (name: string) =>
+    (await client.schedules.list([daily, hourly])).find(({ task }) => task === name);
+  const finish = async (name: string, time: number): Promise<unknown> => {
+    const id = `${client.cadre}_${name}-${new Date(time).toISOString().replace('.000', '')}`;
+    await until(async () => (await readStatus(name))?.lastTask === id);
+    const task = client.task(id);
+    await until(async () => (await task.describe()).state.calls?.callers !== undefined);
+    await task.send('go', null);
+    return task.result();
+  };
+  await until(async () => (await readStatus('daily'))?.waiting === 2);
+  expect(await new Schedules(client.temporal, client.cadre).warnings([daily, hourly])).toContainEqual(
+    expect.stringMatching(/"daily" is 2 starts behind.*cadre show .*_daily-2025-01-01T09:00:00Z/),
+  );
+  for (const time of [first, first + DAY, first + 2 * DAY]) expect(await finish('daily', time)).toBe(time);
+  expect(await readStatus('daily')).not.toHaveProperty('waiting');
+
+  expect(await finish('hourly', first)).toBeGreaterThan(Date.now() - DAY);
+  expect(await readStatus('hourly')).toMatchObject({ skipped: 1 });
 });
 
 test('the CLI applies and pauses, and a worker warns of a schedule that is not applied', async () => {

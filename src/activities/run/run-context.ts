@@ -30,7 +30,10 @@ export interface RunContext extends ScopeFields {
    * get each value once and in order, when the function next waits or ends. It uses no step. Throws for an invalid part.
    */
   readonly stream: (value: string | StreamedPart) => void;
-  /** Returns the recorded time at which the function got its latest result, in ms since 1970. */
+  /**
+   * Returns the recorded time at which the function got its latest result, in ms since 1970. Before the first result,
+   * it returns the time of the start, or the scheduled time if the task's schedule has at most one start per day.
+   */
   readonly now: () => number;
   /** Returns a number from 0 to below 1. The sequence is the same in each replay. Do not use it for secrets. */
   readonly random: () => number;

@@ -76,6 +76,8 @@ export class TaskFunction {
   private readonly signals = new Map<unknown, AbortSignal>();
   private burst = 0;
   private clock: number;
+  /** No sleep begins before this time. Otherwise the first deadlines of a late start would be over at once. */
+  private readonly startedAt: number;
   private draws = 0;
   private readonly unreadFailures = new UnreadFailures();
   private returned: Settled | undefined;
@@ -89,12 +91,13 @@ export class TaskFunction {
     recorded: readonly CallRecord[],
     /** The time of this execution's start, in ms since 1970. */
     private readonly replayedAt: number,
-    { called, untrusted }: Pick<Replay, 'called' | 'untrusted'> = {},
+    { called, untrusted, startedAt = since }: Pick<Replay, 'called' | 'untrusted' | 'startedAt'> = {},
   ) {
     this.matcher = called
       ? new CallMatcher(called.step, `${called.step}.`, recorded, called.untrusted)
       : new CallMatcher(RUN_STEP, '', recorded, untrusted);
     this.clock = since;
+    this.startedAt = startedAt;
   }
 
   get now(): number {
@@ -322,7 +325,9 @@ export class TaskFunction {
   private sleep(duration: Duration): MatchedCall {
     const ms = waitMs('sleep', 'the duration', duration);
     const shown = typeof duration === 'number' ? `${ms} ms` : duration;
-    return this.matcher.wait('sleep', { ms }, `for ${shown}`, { until: this.clock + ms });
+    return this.matcher.wait('sleep', { ms }, `for ${shown}`, {
+      until: Math.max(this.clock, this.startedAt) + ms,
+    });
   }
 
   private ask(given: string | object): MatchedCall {

@@ -44,6 +44,8 @@ export interface Replay extends CallerState, TaskScope {
   readonly untrusted?: string;
   readonly input?: Stored;
   readonly parses?: true;
+  /** Present in the first pass of a scheduled task: the real time. Its clock begins earlier if it starts late. */
+  readonly startedAt?: number;
   readonly seed: string;
   readonly calls: readonly CallRecord[];
 }
@@ -77,11 +79,14 @@ export function passRequest(
     token,
     reassigns,
     canQueue,
+    scheduledAt,
   }: {
     readonly now: number;
     readonly token: string | undefined;
     readonly reassigns: boolean;
     readonly canQueue?: boolean;
+    /** The time at which the clock of `run` begins, unless it has already begun. Default: `now`. */
+    readonly scheduledAt?: number | undefined;
   },
 ): PassRequest {
   const open = openCalls(state, step.id);
@@ -97,6 +102,8 @@ export function passRequest(
     .sort((a, b) => (order.get(a.id) ?? 0) - (order.get(b.id) ?? 0));
   const isSuspended = token !== undefined && stepState(state, step.id).kind === 'suspended';
   const seed = state.calls?.seed ?? state.root;
+  const start =
+    scheduledAt === undefined || step.call ? { since: now } : { since: scheduledAt, startedAt: now };
   const from = isSuspended
     ? token
     : {
@@ -110,7 +117,7 @@ export function passRequest(
         seed: step.call ? `${seed}/${step.id}` : seed,
         ...(step.call && { called: { step: step.id, ...omitUndefined({ untrusted: step.call.untrusted }) } }),
         ...(step.call && omitUndefined({ queue: state.queue?.key, canQueue })),
-        ...(callerState(state, step.id) ?? { since: now, delivered: [] }),
+        ...(callerState(state, step.id) ?? { ...start, delivered: [] }),
         calls: callsOf(state, step.id).map(toRecord),
       };
   const position = step.call && state.plan?.steps.length;

@@ -38,6 +38,8 @@ export interface ScheduleStatus extends Schedule {
   readonly nextAt?: number;
   /** Id of the task that started last. */
   readonly lastTask?: string;
+  /** Number of starts that wait for the previous task to end. Absent if there are none. */
+  readonly waiting?: number;
   /** Number of starts that were skipped because the previous task was still running. */
   readonly skipped: number;
 }

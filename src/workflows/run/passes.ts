@@ -18,6 +18,7 @@ import { inOrder } from '../local-order';
 import type { QueuePlace } from '../task/queue-place';
 import type { TaskRecord } from '../event-log/task-record';
 import { LOCAL_RETRY_THRESHOLD } from '../until-permitted';
+import { readScheduledTime } from './scheduled-time';
 
 type Activities = { [PASS_ACTIVITY](request: PassRequest): Promise<PassOutcome> };
 
@@ -26,6 +27,7 @@ export class Passes {
   private readonly tokens = new Map<string, string | undefined>();
   /** Settles when the last pass has ended. Undefined while none runs. */
   private last: Promise<void> | undefined;
+  private readonly scheduledAt = readScheduledTime();
 
   constructor(
     private readonly task: TaskRecord,
@@ -49,6 +51,7 @@ export class Passes {
         token: this.tokens.get(step.id),
         reassigns,
         canQueue: this.queue?.canQueue ?? false,
+        scheduledAt: this.scheduledAt,
       });
       const outcome = await CancellationScope.nonCancellable(() => inOrder(startPass(step, request)));
       needsKey = outcome.needsKey !== undefined && !isAbandoned(task.state, step.id);
