@@ -8,9 +8,9 @@
  *    output, after the end of the program, and when the worker dies.
  * 3. Output above the limit is not kept in memory.
  */
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { ProcessGroup } from '../../util/process-group';
+import { type GroupLeader, spawnInGroup } from '../../util/process-group';
 import { within } from '../../util/waiting';
 
 export interface Program {
@@ -52,8 +52,7 @@ export async function runProgram(program: Program): Promise<ProgramEnd> {
   signal.throwIfAborted();
   const start = await started(program);
   if (start.kind === 'notStarted') return start;
-  const { child } = start;
-  const group = new ProcessGroup(child.pid);
+  const { child, group } = start;
   const stop = (): void => void group.end();
   signal.addEventListener('abort', stop, { once: true });
   const output = new Output(program.maxOutputBytes, stop);
@@ -78,31 +77,26 @@ export async function runProgram(program: Program): Promise<ProgramEnd> {
   }
 }
 
-type Child = ChildProcessWithoutNullStreams & { readonly pid: number };
-
-type Start = { readonly kind: 'started'; readonly child: Child } | NotStarted;
+type Start = ({ readonly kind: 'started' } & GroupLeader) | NotStarted;
 
 async function started(program: Program): Promise<Start> {
   const { command, args, folder, environment, stdin, onStderr } = program;
-  let child: ChildProcessWithoutNullStreams;
+  let leader: GroupLeader;
   try {
-    child = spawn(command, args, { cwd: folder, env: { ...environment }, detached: true, shell: false });
+    leader = await spawnInGroup(command, args, { cwd: folder, env: { ...environment } });
   } catch (error) {
     return { kind: 'notStarted', error: error as NodeJS.ErrnoException };
   }
-  if (child.pid === undefined) {
-    const [error] = (await once(child, 'error')) as [NodeJS.ErrnoException];
-    return { kind: 'notStarted', error };
-  }
+  const { child } = leader;
   // A program may end without reading its input.
   for (const stream of child.stdio) stream?.on('error', () => undefined);
   child.stdin.end(stdin);
   child.stderr.setEncoding('utf8').on('data', onStderr);
-  return { kind: 'started', child: child as Child };
+  return { kind: 'started', ...leader };
 }
 
 /** Returns the exit code or signal when all output has arrived, at most 2 s after the program's end. */
-async function endOf(child: Child): Promise<number | NodeJS.Signals> {
+async function endOf(child: ChildProcess): Promise<number | NodeJS.Signals> {
   const closed = once(child, 'close');
   const [code, by] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
   await within(closed, OUTPUT_WAIT);

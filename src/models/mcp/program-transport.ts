@@ -2,10 +2,8 @@
  * The transport to a local MCP server. The MCP client's own transport signals only the program itself, so a server
  * behind `npx` or a shell script would keep running.
  */
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import type { JSONRPCMessage, ReadBuffer, Transport } from '@modelcontextprotocol/client';
-import { ProcessGroup } from '../../util/process-group';
+import { type GroupLeader, spawnInGroup } from '../../util/process-group';
 import { within } from '../../util/waiting';
 import type { McpProgram } from './mcp-server';
 
@@ -14,9 +12,7 @@ const EXIT_WAIT = 2000;
 /** Longest wait in ms for the last output. A process that has left the group may keep the pipes open. */
 const OUTPUT_WAIT = 1000;
 
-interface RunningProgram {
-  readonly child: ChildProcessWithoutNullStreams;
-  readonly group: ProcessGroup;
+interface RunningProgram extends GroupLeader {
   readonly exited: Promise<unknown>;
   /** Resolves when the program has exited and all its output has arrived. */
   readonly drained: Promise<unknown>;
@@ -31,7 +27,7 @@ export class ProgramTransport implements Transport {
 
   constructor(
     private readonly program: McpProgram,
-    private readonly output: ReadBuffer,
+    private readonly output: Pick<ReadBuffer, 'append' | 'readMessage'>,
     private readonly onStderr: (text: string) => void,
   ) {}
 
@@ -39,9 +35,7 @@ export class ProgramTransport implements Transport {
   async start(): Promise<void> {
     const { command, args = [], env, cwd } = this.program;
     const { PATH, HOME } = process.env;
-    const child = spawn(command, args, { cwd, env: { PATH, HOME, ...env }, detached: true });
-    if (child.pid === undefined) throw (await once(child, 'error'))[0];
-    const group = new ProcessGroup(child.pid);
+    const { child, group } = await spawnInGroup(command, args, { cwd, env: { PATH, HOME, ...env } });
     const exited = new Promise((resolve) => child.once('exit', resolve));
     const drained = new Promise((resolve) => child.once('close', resolve));
     this.running = { child, group, exited, drained };
