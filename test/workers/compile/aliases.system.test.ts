@@ -4,6 +4,7 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { importedFiles } from '../../../src/features/dev-server/cli/imported-files';
 import { bundleFunction } from '../../../src/features/lambda/worker/bundle-function';
+import { ModulePaths } from '../../../src/features/lambda/worker/module-paths';
 import { DIST } from '../../../src/util/package-folders';
 import { ProjectAliases } from '../../../src/workers/compile/project-aliases';
 import { bundleOwnWorkflows } from '../../../src/workers/bundle/own-workflows';
@@ -109,7 +110,12 @@ describe('a project with aliases in references and in package.json', () => {
 
   test('is bundled into a function', async () => {
     const source = { entry: "export * from './main';", project: pathOf('.'), local: false, hasShell: false };
-    await bundleFunction(source, pathOf('out'), { sdk: '', build: '', team: '', model: '' });
+    await bundleFunction(
+      source,
+      pathOf('out'),
+      { sdk: '', build: '', team: '', model: '' },
+      new ModulePaths(),
+    );
     expect(print("await (await import('./out/index.js')).words()")).toBe(WORDS.join());
   }, 60_000);
 

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { LOCATE_MODULE, ModulePaths } from '../../../src/features/lambda/worker/module-paths';
 import { projectModules } from '../../../src/features/lambda/worker/project-modules';
 import { DIST } from '../../../src/util/package-folders';
 import { findSyntax } from '../../../src/workers/compile/find-syntax';
@@ -95,16 +96,18 @@ test.each([false, true])('a function follows it too (local: %s)', async (local) 
   await build({
     absWorkingDir: folder.path,
     entryPoints: ['main.ts'],
-    outfile: 'bundle.cjs',
+    outfile: 'bundle.mjs',
+    format: 'esm',
+    banner: { js: LOCATE_MODULE },
     platform: 'node',
     target: 'node26',
     bundle: true,
     minify: true,
     keepNames: true,
     logLevel: 'silent',
-    plugins: [projectModules(local)],
+    plugins: [projectModules(new ModulePaths(local ? undefined : folder.path))],
   });
-  expect(evaluate("require('./bundle.cjs').result")).toEqual(RESULT);
+  expect(evaluate("require('./bundle.mjs').result")).toEqual(RESULT);
 });
 
 test('a file with simple legacy decorators keeps the text of its functions', () => {
