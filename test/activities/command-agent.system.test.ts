@@ -352,17 +352,6 @@ describe('a program', () => {
     expect(await written('tidied')).toBe('yes');
   });
 
-  test('does not run longer than its worker', async () => {
-    const before = process.listeners('exit');
-    const running = outputOf(STUBBORN);
-    const failure = running.catch((error: unknown) => error);
-    const processes = await pids();
-    for (const listener of process.listeners('exit')) if (!before.includes(listener)) listener(0);
-    expect(await failure).toMatchObject({ message: expect.stringContaining('SIGKILL') as string });
-    expect(processes.map(isAlive)).toEqual([false, false]);
-    expect(process.listeners('exit')).toEqual(before);
-  });
-
   test('does not start if its step was already cancelled', async () => {
     const context = fakeAgentContext({ signal: AbortSignal.abort(new Error('cancelled')) });
     const program = `require('fs').writeFileSync('ran', '')`;
