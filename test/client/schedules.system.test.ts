@@ -40,7 +40,7 @@ const clocked = (name: string, cron: string) =>
       return Promise.race([receive('go').then(() => began), sleep('1 hour').then(() => 'too late')]);
     },
   });
-// Neither schedule starts by itself during the tests.
+// Only backfills start these schedules during the tests.
 const [daily, hourly] = [clocked('daily', '0 9 1-3 1 *'), clocked('hourly', '0 9-10 1 1 *')];
 
 let cadre: ServerCadre;

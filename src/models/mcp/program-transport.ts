@@ -7,7 +7,7 @@ import { type GroupLeader, spawnInGroup } from '../../util/process-group';
 import { within } from '../../util/waiting';
 import type { McpProgram } from './mcp-server';
 
-/** Time in ms for a server to exit by itself after its input has closed. */
+/** Time in ms for a server to exit after its input has closed. */
 const EXIT_WAIT = 2000;
 /** Longest wait in ms for the last output. A process that has left the group may keep the pipes open. */
 const OUTPUT_WAIT = 1000;
