@@ -1,8 +1,16 @@
 /**
- * Bundles the workbench of `cadre ui` into dist/features/workbench/assets, with the licenses of the packages in the bundle. Users of the package
+ * Bundles the workbench of `cadre ui` and the page of `inboxHandler` into dist/features/workbench/assets, with the licenses of the packages in the bundle. Users of the package
  * install none of them.
  */
-const { copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } = require('node:fs');
+const {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} = require('node:fs');
 const path = require('node:path');
 
 const ROOT = path.join(__dirname, '..');
@@ -24,6 +32,8 @@ async function buildPage() {
       path.join(PAGE, 'page.tsx'),
       path.join(PAGE, 'page.css'),
       path.join(PAGE, 'chat', 'chat-sdk.ts'),
+      path.join(PAGE, 'inbox', 'inbox.tsx'),
+      path.join(PAGE, 'inbox', 'inbox.css'),
     ],
     entryNames: '[name]',
     plugins: [withoutZodLocales],
@@ -41,9 +51,20 @@ async function buildPage() {
     logLevel: 'warning',
   });
   for (const file of ['index.html', 'icon.svg']) copyFileSync(path.join(PAGE, file), path.join(ASSETS, file));
+  packInbox();
   const sources = Object.keys(metafile.inputs);
   writeFileSync(path.join(ASSETS, 'licenses.txt'), licenses(sources));
   return sources;
+}
+
+/** Moves the files of the mounted inbox into one module, which an app's bundler includes. */
+function packInbox() {
+  const files = { 'inbox.html': readFileSync(path.join(PAGE, 'inbox', 'inbox.html'), 'utf8') };
+  for (const name of ['inbox.js', 'inbox.css']) {
+    files[name] = readFileSync(path.join(ASSETS, name), 'utf8');
+    rmSync(path.join(ASSETS, name));
+  }
+  writeFileSync(path.join(ASSETS, 'inbox-files.json'), JSON.stringify(files));
 }
 
 /** Returns the license texts of the packages that the files belong to. */

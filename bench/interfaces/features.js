@@ -75,7 +75,7 @@ const TEAM_READS = [
     grows: 'waiting tasks',
     cli: (cli) => cli('inbox'),
     client: (client) => client.inbox(),
-    api: (api) => api('inbox', { limit: 50 }),
+    api: (api) => api('inbox'),
     page: (page) => page('/inbox', '.question'),
   },
   {
@@ -224,8 +224,8 @@ const CHANGES = [
     cli: (cli, { questions: [{ step, hash }] }) => cli(`answer approvals ${step} yes --hash ${hash}`),
     client: (client, { questions: [, { step, hash }] }) =>
       client.task('approvals').answer(step, 'yes', { hash }),
-    api: (api, { questions: [, , { step, hash }] }) =>
-      api('answer', { id: 'approvals', step, hash, answer: 'yes', by: '', note: '' }),
+    api: (api, { questions: [, , { task, step, since, hash }] }) =>
+      api('answer', { task, step, since, hash, answer: 'yes', by: '', note: '' }),
   },
   {
     name: 'stop one call',

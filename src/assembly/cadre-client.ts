@@ -53,7 +53,9 @@ import { reportLostServer } from '../client/connection/lost-server';
 import { TemporalLocks } from '../client/saga/locks';
 import { type SweepReport, resumeExecution, sweepExecutions } from '../client/task/resume';
 import { listBlockingTasks } from '../features/queue/client/holders';
-import { type InboxItem, readInbox } from '../client/task/inbox';
+import { type InboxItem, readBlockingItem, readInbox } from '../client/task/inbox';
+import type { QuestionCard, SeenCard } from '../core/cards/card';
+import { type CardAnswerOptions, answerCard, readAllCards, readExistingWaits } from './answer-card';
 import { type ListOptions, type TaskSummary, listTasks } from '../client/task/list-tasks';
 import { type SelectionSource, listSelected } from '../client/listing/select-tasks';
 import { SELECTION_FIELDS, isEmptySelection } from '../core/task/selection';
@@ -756,11 +758,30 @@ export class CadreClient {
    * behind. Needs no worker.
    */
   async inbox(): Promise<InboxItem[]> {
-    const items = await Promise.all([
-      readInbox(this.temporal, this.list({ limit: Infinity, needsAttention: true })),
+    const [items, blocking] = await Promise.all([
+      readInbox(this, this.list({ limit: Infinity, needsAttention: true })),
       listBlockingTasks(this.temporal, this.cadre),
     ]);
-    return items.flat().sort((a, b) => a.since - b.since);
+    for (const task of blocking) items.push(await readBlockingItem(this, task));
+    return items.sort((a, b) => a.since - b.since);
+  }
+
+  /** Returns the cards of everything that waits for a person in the task `id`. Needs no worker. Throws TaskNotFound. */
+  async cards(id: string): Promise<QuestionCard[]> {
+    return readAllCards(this, await readExistingWaits(this, id));
+  }
+
+  /**
+   * Answers a card of any kind with one of its `answers`, or with any text if it has none. Throws NotAsked if the card is
+   * no longer open. That message says who has answered. Throws NoWorker if no worker runs workflows for 30 s. Also throws
+   * InputInvalid, TaskNotFound, WorkflowStuck.
+   *
+   * @example
+   * await client.answer(card, 'yes', { by: user.name });
+   */
+  async answer(card: SeenCard, answer: string, options: CardAnswerOptions = {}): Promise<void> {
+    refuseUnknownOptions('client.answer', options, { by: true, note: true });
+    await answerCard(this, await readExistingWaits(this, card.task), card, answer, options);
   }
 
   /**

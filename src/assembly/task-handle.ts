@@ -438,10 +438,15 @@ export class TaskHandle<Result = Record<string, unknown>> {
   }
 
   /**
-   * Sends an update to the task. Throws NoWorker, or the error with which the workflow rejected the update.
+   * @internal Sends an update to the task. Throws NoWorker, or the error with which the workflow rejected the update.
+   * With `firstExecutionRunId`, a later task with the same id does not get it.
    */
-  private async update(name: string, message: HumanAnswer | HumanDecision | StopRequest): Promise<void> {
-    const task = this.client.workflow.getHandle(this.id);
+  async update(
+    name: string,
+    message: HumanAnswer | HumanDecision | StopRequest,
+    firstExecutionRunId?: string,
+  ): Promise<void> {
+    const task = this.client.workflow.getHandle(this.id, undefined, omitUndefined({ firstExecutionRunId }));
     const send = (): Promise<unknown> =>
       task.executeUpdate<unknown, [typeof message]>(name, { args: [message] });
     try {

@@ -52,6 +52,7 @@ import { accountActivities } from '../activities/budget/account-activities';
 import { ClosedAccounts } from '../storage/closed-accounts';
 import { makeJobAccess } from '../features/job/worker/job-access';
 import type { NoteStore } from '../activities/attempt/attempt-note';
+import { readHookCard } from '../client/task/cards/read-hook-card';
 import { repeatUndo } from '../client/saga/repeat-undo';
 import { TemporalBoards } from '../client/board/temporal-boards';
 
@@ -108,7 +109,9 @@ export function assembleActivities(
     [PROBE_ACTIVITY]: () => Promise.resolve(names),
     ...(options.letsElectionSleep && { [WAKE_ACTIVITY]: () => Promise.resolve() }),
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
-    ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }),
+    ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }, (request, subject) =>
+      readHookCard({ temporal: options.client, artifacts }, cadre, request, subject),
+    ),
     ...failWhileClosed(turnActivities(turns), options.storeGate),
     ...turnHookActivities(options, turns, showTurnMessages),
     [UNDO_RANGE_ACTIVITY]: undoRangeActivity({ temporal: options.client, artifacts }),

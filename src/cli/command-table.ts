@@ -65,8 +65,8 @@ export const EVERYDAY: Commands = {
     load: async () => (await import('./commands/inbox.js')).inboxCommand,
   },
   answer: {
-    usage: '[options] <id> <step> [answer]',
-    description: 'approve or reject the input of a step, or answer its question',
+    usage: '[options] <id> [step] [answer]',
+    description: 'show or answer anything that waits for a person',
     load: async () => (await import('./commands/answer.js')).answerCommand,
   },
   cancel: {
@@ -128,14 +128,14 @@ const GROUPS: Readonly<Record<string, Commands>> = {
       load: async () => (await import('./commands/send.js')).sendCommand,
     },
     retry: {
-      usage: '[options]',
-      description: 'retry the steps and compensations of a selection that wait for a person',
-      load: async () => (await import('../features/bulk/cli/retry.js')).retryCommand,
+      usage: '[options] [id]',
+      description: 'retry the parked steps and compensations of a task or a selection',
+      load: async () => (await import('../features/bulk/cli/decide.js')).retryCommand,
     },
     accept: {
-      usage: '[options]',
-      description: 'continue the tasks of a selection whose calls a deployment has reworded',
-      load: async () => (await import('../features/bulk/cli/accept.js')).acceptCommand,
+      usage: '[options] [id]',
+      description: 'continue a task or a selection whose calls a deployment has reworded',
+      load: async () => (await import('../features/bulk/cli/decide.js')).acceptCommand,
     },
     dismiss: {
       usage: '[options] [id]',

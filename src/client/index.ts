@@ -80,6 +80,7 @@ export { TaskFailedError } from './task/task-failed-error';
 export type { SendOptions, SentMessage } from './task/send-message';
 export { type AnswerOptions, TaskHandle } from '../assembly/task-handle';
 export type { InboxItem } from './task/inbox';
+export type { QuestionCard } from '../core/cards/card';
 export type { TaskFiles } from '../features/workspace/client/task-files';
 export { localFolder } from '../storage/folder/store-folder';
 export { type ArtifactStore, FileArtifactStore } from '../storage/artifact-store';

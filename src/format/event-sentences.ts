@@ -74,7 +74,7 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
     case 'stepParked':
       return `The step needs a person's decision: ${event.failure.message}`;
     case 'stepResolved':
-      return `A person chose ${RESOLVED[event.how]}${detail(event.note)}`;
+      return `${event.by || 'A person'} chose ${RESOLVED[event.how]}${detail(event.note)}`;
     case 'stepStopped':
       return STOP_MESSAGES[event.by];
     case 'stepCancelled':
@@ -181,7 +181,7 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
       if (event.timed) return `${undoSubject(event, replacements)} failed again: ${event.failure.message}`;
       return `${undoSubject(event, replacements)} failed and needs a person's decision: ${event.failure.message}`;
     case 'compensationResolved':
-      return `A person chose ${UNDO_RESOLVED[event.how]}${detail(event.note)}`;
+      return `${event.by || 'A person'} chose ${UNDO_RESOLVED[event.how]}${detail(event.note)}`;
     case 'remembered':
       return 'The agents saved their decisions and knowledge';
     case 'rememberFailed':
@@ -189,7 +189,7 @@ function statementOf(event: LoggedTaskEvent, replacements: Replacements): string
         ? `The saved knowledge could not be taken back, and a person has to decide: ${event.failure.message}`
         : `The agents could not save all their decisions and knowledge${event.waits ? ', and a person has to decide' : ''}: ${event.failure.message}`;
     case 'saveResolved':
-      return `A person chose to ${event.how === 'retry' ? 'try again' : 'continue without that knowledge'}${detail(event.note)}`;
+      return `${event.by || 'A person'} chose to ${event.how === 'retry' ? 'try again' : 'continue without that knowledge'}${detail(event.note)}`;
     case 'savesUndone':
       return 'The saved knowledge was taken back';
     case 'cancelRequested':

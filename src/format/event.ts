@@ -161,7 +161,7 @@ export class EventFormatter {
       case 'stepResolved':
       case 'compensationResolved':
       case 'saveResolved':
-        return `${event.how}${noteText(event.note)}`;
+        return `${event.how}${event.by ? ` by ${event.by}` : ''}${noteText(event.note)}`;
       case 'approvalRequested':
         return this.paint(
           'yellow',

@@ -133,7 +133,7 @@ describe('of a busy team', () => {
       /^ +payment +pay asks for approval of its input [0-9a-f]{12} \(yes \/ no\) +→ npx --no-install cadre answer payment pay ANSWER --hash [0-9a-f]{12}$/m,
     );
     expect(stdout).toMatch(
-      /^ +parcel +send failed for good: no such city \(retry \/ skip \/ fail\) +→ npx --no-install cadre saga resolve parcel send ANSWER/m,
+      /^ +parcel +send failed for good: no such city \(retry \/ skip \/ fail\) +→ npx --no-install cadre answer parcel send ANSWER/m,
     );
     expect(stdout).toMatch(/^ +breaker depot +is isolated +→ npx --no-install cadre breaker depot release$/m);
   });

@@ -933,6 +933,116 @@ const MONEY = [
 /** @type {Guard[]} */
 const ACCESS = [
   {
+    title: 'inbox: a refusal of authorize counts',
+    file: 'src/features/workbench/http/inbox-access.ts',
+    text: "if (!access) return new Response('You have no access to this inbox.', { status: 403 });",
+    replacement: "if (!access) return { name: 'eve', tenants: 'all' };",
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'a person whom authorize refuses gets neither the page nor a card',
+    },
+  },
+  {
+    title: 'inbox: tenants must be a list',
+    file: 'src/features/workbench/http/inbox-access.ts',
+    text: "tenants !== 'all' && !Array.isArray(tenants)",
+    replacement: 'tenants === undefined',
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'a text as the list of tenants allows nothing',
+    },
+  },
+  {
+    title: 'inbox: a single task needs its tenant',
+    file: 'src/features/workbench/client/team-inbox.ts',
+    text: 'if (task !== undefined && this.mayDecide(task)) return task;',
+    replacement: 'if (task !== undefined) return task;',
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: "another tenant's task looks like one that does not exist, and takes no answer",
+    },
+  },
+  {
+    title: "inbox: a listed task's history decides",
+    file: 'src/features/workbench/client/team-inbox.ts',
+    text: 'task !== undefined && this.mayDecide(task) ? readCards',
+    replacement: 'task !== undefined ? readCards',
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'the history decides if the list does not show a tenant, as for tasks of 0.8.0',
+    },
+  },
+  {
+    title: 'inbox: a task without a tenant needs its own permission',
+    file: 'src/features/workbench/client/team-inbox.ts',
+    text: 'return staff.withoutTenant === true;',
+    replacement: "return staff.withoutTenant === true || staff.tenants === 'all';",
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'each person lists only their tenants, and tasks without one need their own permission',
+    },
+  },
+  {
+    title: 'inbox: the tasks of other teams are hidden',
+    file: 'src/features/workbench/client/team-inbox.ts',
+    text: 'cadre === taskQueue(this.client.cadre) && ',
+    replacement: '',
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: "the inbox of another team does not show this team's task",
+    },
+  },
+  {
+    title: 'inbox: another site cannot answer',
+    file: 'src/features/workbench/http/inbox-route.ts',
+    text: 'isCall && isFromOtherSite(request)',
+    replacement: 'isCall && !isCall',
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'another site cannot send an answer: %j',
+    },
+  },
+  {
+    title: 'inbox: the log has the signed-in person',
+    file: 'src/features/workbench/client/team-inbox.ts',
+    text: 'const by = staff?.name ?? typed;',
+    replacement: "const by = '';",
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'the log has the person from authorize, and the loser of two answers learns who decided',
+    },
+  },
+  {
+    title: 'inbox: an answer needs the hash of its card',
+    file: 'src/assembly/answer-card.ts',
+    text: ' && hashWait({ state, wait: wait.question }) === hash',
+    replacement: '',
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'an answer with another hash is refused',
+    },
+  },
+  {
+    title: 'inbox: a workflow refuses the answer to an earlier parking',
+    file: 'src/workflows/task/human-input.ts',
+    text: 'hash !== undefined && !openQuestions(state).some(isOnCard)',
+    replacement: "hash === ''",
+    test: {
+      file: 'test/features/workbench/http/inbox-handler.system.test.ts',
+      title: 'a failed undo names its call, and an answer to an earlier failure is refused',
+    },
+  },
+  {
+    title: 'inbox: a card hides credentials',
+    file: 'src/core/cards/describe-question.ts',
+    text: "SECRET_FIELD.test(field) ? '(hidden)' : value",
+    replacement: 'value',
+    test: {
+      file: 'test/core/cards/describe-question.test.ts',
+      title: 'a card names the tenant and the user, and hides credentials',
+    },
+  },
+  {
     title: 'an upload does not skip a .gitignore that cannot be decoded',
     file: 'src/storage/folder/ignore-rules.ts',
     text: "if (decoded.kind !== 'text')",

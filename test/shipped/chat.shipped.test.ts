@@ -131,6 +131,19 @@ browserTest('one command starts the example without a key', async () => {
   await page.locator('[data-status=completed]').waitFor();
   expect((await texts(page)).at(-1)).toBe('All right, I have not refunded it.');
   expect(refunds()).toBe('');
+  // The bundled app serves the inbox only after the sign-in of its staff.
+  await send(page, 'Refund my order.');
+  await button(page, 'Deny').waitFor();
+  await page.getByRole('link', { name: 'Staff inbox' }).click();
+  await button(page, 'sam').click();
+  await page
+    .getByRole('article')
+    .filter({ hasText: /ada[^]*A-17/ })
+    .waitFor();
+  await screenshot(page, 'inbox');
+  await button(page, 'Approve').click();
+  await page.getByText('You have chosen "Approve"').waitFor();
+  await until(() => refunds() === 'A-17 120\n');
 });
 
 browserTest(

@@ -30,6 +30,7 @@ export default async function Page({ searchParams }: PageProps<'/'>): Promise<Re
               {name}
             </button>
           ))}
+          <a href="/inbox">Staff inbox</a>
         </form>
       </header>
       {list && <ChatList {...list} current={id} />}

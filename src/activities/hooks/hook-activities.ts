@@ -1,4 +1,5 @@
 import { log } from '@temporalio/activity';
+import type { QuestionCard } from '../../core/cards/card';
 import { scopeFields } from '../../core/task/task-scope';
 import { toApplicationFailure } from '../../core/errors/failure-info';
 import type { EndCall, FailedHookRequest, HookRequest, QuestionCall } from '../../core/hooks/hook-request';
@@ -17,11 +18,15 @@ import type { EndOutcome, HookEvent, HookQuestion, Hooks } from './hooks';
 
 type Activity = (request: never) => Promise<void>;
 
+/** Makes the card of a hook's question. `subject`: the input of an approval, or the `about` of a question. */
+type CardOfHook = (request: HookRequest<QuestionCall>, subject: unknown) => Promise<QuestionCard>;
+
 /** Makes an activity for each of the hooks of tasks. Workflows call only the hooks whose activities their worker has. */
 export function hookActivities(
   { onQuestion, onEnd }: Hooks,
   artifacts: ArtifactStore,
   team: Omit<OwnerNote, 'id'>,
+  readCard: CardOfHook,
 ): Record<string, Activity> {
   const activities: Record<string, Activity> = {
     [HOOK_FAILED_ACTIVITY]: (request: FailedHookRequest) => reportFailedHook(request, artifacts, team),
@@ -30,7 +35,8 @@ export function hookActivities(
     activities[HOOK_ACTIVITIES.onQuestion] = activityOf(async (request: HookRequest<QuestionCall>) => {
       const question = await questionOf(request, artifacts);
       const event = await eventOf(request, artifacts);
-      await onQuestion({ ...event, step: request.question.step, agent: request.agent, question });
+      const card = await readCard(request, question.kind === 'parked' ? undefined : question.about);
+      await onQuestion({ ...event, step: request.question.step, agent: request.agent, question, card });
     });
   }
   if (onEnd !== undefined) {

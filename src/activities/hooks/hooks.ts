@@ -1,4 +1,5 @@
 /** The hooks of a configuration, and their arguments. */
+import type { QuestionCard } from '../../core/cards/card';
 import type { ScopeFields } from '../../core/task/task-scope';
 import type { Resolution } from '../../core/saga/compensation-stack';
 import type { EndedAnswer } from '../../core/thread/ended-answer';
@@ -32,6 +33,8 @@ export interface QuestionEvent extends HookEvent {
   readonly step: string;
   readonly agent: string;
   readonly question: HookQuestion;
+  /** The description for the person who decides. Its `link` opens it in a mounted inbox. */
+  readonly card: QuestionCard;
 }
 
 export type HookQuestion =

@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import type { Execute } from '../../cli-kit/execute';
 import { sagaCheckCommand } from './check';
-import { sagaResolveCommand } from './resolve';
 import { sagaResumeCommand } from './resume';
 import { sagaRunCommand } from './run';
 import { sagaShowCommand } from './show';
@@ -9,13 +8,6 @@ import { sagaSweepCommand } from './sweep';
 
 export function sagaCommand(program: Command, execute: Execute): void {
   const saga = program.command('saga');
-  const verbs = [
-    sagaRunCommand,
-    sagaCheckCommand,
-    sagaShowCommand,
-    sagaResolveCommand,
-    sagaResumeCommand,
-    sagaSweepCommand,
-  ];
+  const verbs = [sagaRunCommand, sagaCheckCommand, sagaShowCommand, sagaResumeCommand, sagaSweepCommand];
   for (const add of verbs) add(saga, execute);
 }

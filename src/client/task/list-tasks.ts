@@ -115,7 +115,7 @@ export async function* listPages(
 ): AsyncGenerator<ListedPage> {
   let left = limit;
   const which = needsAttention
-    ? `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${(await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : ''}`
+    ? await formatWaitingCondition(client)
     : `(${NOT_A_SERVICE} OR WorkflowType = "${UNDO_BATCH_WORKFLOW}") AND ExecutionStatus != "ContinuedAsNew"`;
   const from = since === undefined ? '' : ` AND StartTime >= "${new Date(since).toISOString()}"`;
   const open =
@@ -152,6 +152,12 @@ export async function* listPages(
     if (page.length >= pageSize) yield await endPage();
   }
   yield await endPage();
+}
+
+/** Returns the part of a query for the workflows that may wait for a person. Their memos decide. */
+export async function formatWaitingCondition(client: Client): Promise<string> {
+  const attention = (await hasAttentionAttribute(client)) ? MAY_NEED_ATTENTION : '';
+  return `ExecutionStatus = "Running" AND WorkflowType != "${BUDGET_WORKFLOW}"${attention}`;
 }
 
 /** Your own workflow is a task if Cadre's client has started it, which gives it a goal. */

@@ -9,6 +9,7 @@ import type { FailureInfo, FailureType } from '../errors/failures';
 import type { TaskEvent } from '../event-log/event';
 import { type TaskState, planStep, stepState } from '../event-log/state';
 import type { Step } from '../task/plan';
+import { omitUndefined } from '../values/omit-undefined';
 import { callersOf, callsOf, hasEnded, isClosed, subtreeOf } from './call-tree';
 
 export function isTaskFull({ type }: FailureInfo): boolean {
@@ -27,15 +28,17 @@ export function findRunningStep(state: TaskState, parked: string): string | unde
   return listOpenSteps(state, parked).find(({ id }) => running.includes(stepState(state, id).kind))?.id;
 }
 
-/** Returns the events with which a person keeps the work around the step `parked`. */
-export function keepEvents(state: TaskState, parked: string, note: string): TaskEvent[] {
+/** Returns the events with which a person keeps the work around the parked `step`. */
+export function keepEvents(
+  state: TaskState,
+  { step: parked, note, by }: { readonly step: string; readonly note: string; readonly by?: string },
+): TaskEvent[] {
+  const decided = { how: 'skip', note, ...omitUndefined({ by }), atLimit: true } as const;
   const callers = listOpenSteps(state, parked).filter(
     ({ id }) => waitsAtLimit(state, id) || callsOf(state, id).length > 0,
   );
   // The end of a caller would cancel its open calls, so those end first.
-  return callers
-    .toReversed()
-    .map(({ id }): TaskEvent => ({ type: 'stepResolved', step: id, how: 'skip', note, atLimit: true }));
+  return callers.toReversed().map(({ id }): TaskEvent => ({ type: 'stepResolved', step: id, ...decided }));
 }
 
 /** Returns the unfinished steps in the call tree of `id`. Each caller comes before its calls. */

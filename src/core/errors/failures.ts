@@ -105,15 +105,15 @@ export const FAILURES = {
   },
   OutcomeUnknown: {
     retryable: false,
-    fix: 'Check whether the effect happened. If it did, run `cadre saga resolve ID STEP skip`. If not, use `retry` instead of `skip`. A `reconcile` function automates this check.',
+    fix: 'Check whether the effect happened. If it did, run `cadre answer ID STEP skip`. If not, use `retry` instead of `skip`. A `reconcile` function automates this check.',
   },
   UndoLate: {
     retryable: false,
-    fix: 'Repair the service that the compensation calls. The task then continues automatically. If the undo cannot overwrite later work, run `cadre saga resolve ID STEP release`.',
+    fix: 'Repair the service that the compensation calls. The task then continues automatically. If the undo cannot overwrite later work, run `cadre answer ID STEP release`.',
   },
   RecordsMissing: {
     retryable: false,
-    fix: 'Check in your own systems what the step has done. If its work is done, run `cadre saga resolve ID STEP skip`. With `retry`, it repeats the calls and effects whose records are lost. If a worker only used the wrong store, correct that first. For a batch, export its results, and start the rows that have not run under another id.',
+    fix: 'Check in your own systems what the step has done. If its work is done, run `cadre answer ID STEP skip`. With `retry`, it repeats the calls and effects whose records are lost. If a worker only used the wrong store, correct that first. For a batch, export its results, and start the rows that have not run under another id.',
   },
   ActionUndone: {
     retryable: false,
@@ -229,11 +229,11 @@ export const FAILURES = {
   },
   CodeChanged: {
     retryable: false,
-    fix: 'Deploy the earlier code again. The task then continues by itself, or at once with `cadre saga resolve ID STEP retry`. If the calls are only reworded, use `accept` instead of `retry`, or `cadre accept` for many tasks. To undo the task, use `fail`. Calls must not depend on Date.now() or Math.random().',
+    fix: 'Deploy the earlier code again. The task then continues by itself, or at once with `cadre answer ID STEP retry`. If the calls are only reworded, use `accept` instead of `retry`, or `cadre accept` for many tasks. To undo the task, use `fail`. Calls must not depend on Date.now() or Math.random().',
   },
   TaskFull: {
     retryable: false,
-    fix: 'Run `cadre saga resolve ID STEP skip --note "..."` to end the work and keep its completed steps. To undo them, use `fail` instead of `skip`.',
+    fix: 'Run `cadre answer ID STEP skip --note "..."` to end the work and keep its completed steps. To undo them, use `fail` instead of `skip`.',
   },
   MessageRefused: {
     retryable: false,

@@ -269,6 +269,7 @@ export type TaskEvent =
       readonly step: string;
       readonly how: Resolution;
       readonly note: string;
+      readonly by?: string;
       readonly inBulk?: true;
       /** @internal Present if the dismissal of a turn skips the step, which is not parked. */
       readonly dismissed?: true;
@@ -387,6 +388,7 @@ export type TaskEvent =
       readonly step: string;
       readonly how: Resolution;
       readonly note: string;
+      readonly by?: string;
       readonly inBulk?: true;
     }
   /** The task's agents have stored their decisions and new knowledge. */
@@ -401,7 +403,7 @@ export type TaskEvent =
       readonly waits?: true;
       readonly undoing?: true;
     }
-  | { readonly type: 'saveResolved'; readonly how: Resolution; readonly note: string }
+  | { readonly type: 'saveResolved'; readonly how: Resolution; readonly note: string; readonly by?: string }
   /** The task has taken back saved knowledge: its own, and that of the rows of these maps. */
   | { readonly type: 'savesUndone'; readonly receipts: readonly string[]; readonly maps: readonly string[] }
   | { readonly type: 'cancelRequested' }

@@ -303,11 +303,6 @@ export function formatQuestion(id: string, question: Question): { text: string; 
   };
 }
 
-/** Returns true if {@link formatQuestion} may leave out the end of the question or of its answers. */
-export function isQuestionCut({ question, options = [] }: AskedQuestion): boolean {
-  return Math.max(question.length, options.join(' / ').length) > QUESTION_SHOWN;
-}
-
 /** Returns the possible answers as text to add to a question, or an empty text if any answer is possible. */
 export function formatChoice(options: readonly string[] = []): string {
   return options.length === 0 ? '' : ` (${oneLine(options.join(' / '), QUESTION_SHOWN)})`;
@@ -345,7 +340,7 @@ export function answerCommand(id: string, { step, hash, from }: Answerable): str
 
 /** Returns the command that resolves a step or compensation that ran out of attempts. */
 export function resolveCommand(id: string, step: string): string {
-  return `npx --no-install cadre saga resolve ${id} ${step} ANSWER --note "..."`;
+  return `npx --no-install cadre answer ${id} ${step} ANSWER --note "..."`;
 }
 
 /** Choices if the step can no longer fail. */

@@ -7,6 +7,7 @@ import {
   ANSWERS,
   NOTE_MAXIMUM_LENGTH,
   readHumanAnswer,
+  readPerson,
   NO_ANSWER,
   refusalFailure,
 } from './approval';
@@ -32,20 +33,25 @@ export interface HumanDecision {
   readonly how: Resolution;
   /** Reason, shown in the log. Up to 500 characters. Empty if there is none. */
   readonly note: string;
+  /** Name of the person. It is not verified. Up to 200 characters. */
+  readonly by?: string;
+  /** @internal Present if the person has seen a card: its hash. See `hashParking`. */
+  readonly hash?: string;
   /** @internal Present after a preview: the only wait to which the decision applies. See `waitId` and `hashChanges`. */
   readonly wait?: string;
 }
 
 /** Returns `candidate` as a decision. Throws InputInvalid, which names the field. */
 export function readHumanDecision(candidate: unknown): HumanDecision {
-  const { step, how, note = '', wait } = isRecord(candidate) ? candidate : {};
+  const { step, how, note = '', wait, by, hash } = isRecord(candidate) ? candidate : {};
   const known = RESOLUTIONS.find((one) => one === how);
   if (typeof step !== 'string') throw inputInvalid('`step`', 'the id of a step', step);
   if (known === undefined) throw inputInvalid('`how`', RESOLUTIONS.join(' or '), how);
   if (typeof note !== 'string' || note.length > NOTE_MAXIMUM_LENGTH) {
     throw inputInvalid('`note`', `a text of at most ${NOTE_MAXIMUM_LENGTH} characters`, note);
   }
-  return { step, how: known, note, ...(typeof wait === 'string' && { wait }) };
+  const seen = { ...(typeof wait === 'string' && { wait }), ...(typeof hash === 'string' && { hash }) };
+  return { step, how: known, note, ...readPerson(by), ...seen };
 }
 
 /** Returns `candidate` as a decision, or undefined if it is invalid. */
@@ -77,15 +83,16 @@ export function isParked(state: TaskState, step: string): boolean {
 export function resolvedEvents(state: TaskState, decision: HumanDecision): TaskEvent[] {
   const event = resolvedEvent(state, decision);
   const keeps = event.type === 'stepResolved' && event.how === 'skip' && waitsAtLimit(state, event.step);
-  return keeps ? keepEvents(state, event.step, event.note) : [event];
+  return keeps ? keepEvents(state, decision) : [event];
 }
 
 /** Returns the only event of a decision that does not keep the work of a full task. */
-export function resolvedEvent(state: TaskState, { step, how, note, wait }: HumanDecision): TaskEvent {
-  if (state.parkedSave !== undefined) return { type: 'saveResolved', how, note };
+export function resolvedEvent(state: TaskState, { step, how, note, by, wait }: HumanDecision): TaskEvent {
+  const decided = { how, note, ...omitUndefined({ by }) };
+  if (state.parkedSave !== undefined) return { type: 'saveResolved', ...decided };
   const isAboutUndo = how === 'release' || isUnwinding(state) || hasFailedUndo(state, step);
   const type = isAboutUndo ? 'compensationResolved' : 'stepResolved';
-  return { type, step, how, note, ...(wait !== undefined && how !== 'accept' && { inBulk: true }) };
+  return { type, step, ...decided, ...(wait !== undefined && how !== 'accept' && { inBulk: true }) };
 }
 
 /**

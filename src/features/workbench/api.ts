@@ -15,7 +15,6 @@ import type { TaskSummary } from '../../client/task/list-tasks';
 import type { CadreStatus } from '../../client/status/cadre-status';
 import type { SentMessage } from '../../client/task/send-message';
 import type { StepCall } from '../../client/task/step-calls';
-import type { StepQuestion } from '../../client/task/step-question';
 import type { PendingStep } from '../../client/task/task-description';
 import type { TaskLineage } from '../../client/task/task-lineage';
 import type { StreamedText } from '../../client/streams/task-stream';
@@ -28,8 +27,6 @@ import type { ListApi, ShownCost } from './list-api';
 import type { MemberApi } from './member-api';
 import type { Stored } from '../../core/values/stored';
 import type { LoggedTaskEvent } from '../../core/event-log/projection';
-import type { ChangedCall } from '../../core/delegation/changed-call';
-import type { Resolution } from '../../core/saga/compensation-stack';
 import type { StoredFile } from '../../core/values/stored-file';
 import type { ThreadMessage } from '../../core/thread/message';
 import type { ChatApi } from './chat-api';
@@ -44,11 +41,12 @@ import type { ChangedFile } from '../workspace/storage/list-changes';
 import type { UndoStatus } from '../../core/saga/take-back';
 import type { ThreadJob } from '../../core/thread/job';
 import type { FilterName } from './task-filters';
+import type { InboxApi } from './client/inbox-api';
 import type { TryApi } from './try-api';
 import type { TenantKnowledgeStatus } from '../../client/crdt/tenant-knowledge';
 
 /** Each function is a POST to `/api/NAME` with its request as JSON. */
-export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
+export interface PageApi extends ChatApi, InboxApi, ListApi, MemberApi, TryApi {
   team(): Promise<TeamInfo>;
   status(): Promise<CadreStatus>;
   tasks(request: TasksRequest): Promise<TaskPage>;
@@ -56,8 +54,6 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   rowTasks(request: TaskRequest & { readonly limit: number }): Promise<TaskPage>;
   /** Number of tasks that wait for a person, up to 100. */
   waiting(): Promise<number>;
-  /** The questions of up to `limit` waiting tasks. */
-  inbox(request: { readonly limit: number }): Promise<InboxPage>;
   /** The events of a task, and what its agents do at the moment, until the task ends. */
   feed(request: FeedRequest, signal: AbortSignal): AsyncIterable<FeedItem>;
   /** Facts about a task that its log does not have. */
@@ -82,8 +78,6 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
   /** The messages of the step's call number `index`, from 0. Empty if they were not recorded. */
   messages(request: StepRequest & { readonly index: number }): Promise<readonly PromptMessage[]>;
   timeline(request: TaskRequest): Promise<TimelineSpan>;
-  question(request: StepRequest): Promise<StepQuestion>;
-  changedCalls(request: TaskRequest): Promise<readonly ChangedCall[]>;
   /** Reads a value from the artifact store. */
   stored(request: { readonly value: Stored }): Promise<StoredValue>;
   /** The beginning of the difference between two versions of a folder. */
@@ -95,14 +89,10 @@ export interface PageApi extends ChatApi, ListApi, MemberApi, TryApi {
     readonly base64: string;
   }): Promise<StoredFile>;
   start(request: StartRequest): Promise<TaskRequest>;
-  answer(request: AnswerRequest): Promise<void>;
   send(
     request: TaskRequest & Keyed & { readonly name: string; readonly data: unknown },
   ): Promise<SentMessage>;
   say(request: StepRequest & Keyed & { readonly text: string }): Promise<SaidMessage>;
-  resolve(request: StepRequest & { readonly how: Resolution; readonly note: string }): Promise<void>;
-  /** `hash` identifies the changes that the page has shown. */
-  accept(request: StepRequest & { readonly hash: string; readonly note: string }): Promise<void>;
   /** `undo`: also undoes the half-done rows of a batch, and waits for that. `step`: stops only that call. */
   cancel(request: TaskRequest & { readonly undo?: boolean; readonly step?: string }): Promise<void>;
   /** Continues a task that reached its budget, or undoes the steps of a task that was terminated. */
@@ -181,13 +171,6 @@ export interface TaskPage {
   readonly searched?: { readonly workflows: number; readonly canContinue: boolean };
   /** Start of the search, in ms since 1970. Present if that is so long ago that tasks may have changed. */
   readonly readAt?: number;
-}
-
-export interface InboxPage {
-  /** The longest wait comes first. */
-  readonly items: readonly InboxItem[];
-  /** True if further tasks wait. */
-  readonly more: boolean;
 }
 
 /** A request that starts or decides something. */
@@ -359,14 +342,6 @@ export interface ShownChange extends ChangedFile {
   readonly lines?: readonly string[];
   /** The reason if `lines` is absent or shortened. */
   readonly omitted?: 'binary' | 'size';
-}
-
-export interface AnswerRequest extends StepRequest {
-  readonly answer: string;
-  /** Hash of the question that the person saw. */
-  readonly hash: string;
-  readonly note: string;
-  readonly by: string;
 }
 
 export interface ForkRequest extends TaskRequest {

@@ -1,12 +1,12 @@
 /** Converts the writes of other steps and turns for the gate: from their records, and into the calls of a history. */
-import type { LanguageModelV3GenerateResult } from '@ai-sdk/provider';
 import type { CallOutcome } from '../../core/delegation/call-outcome';
 import { classifyCall, findEffectOutcome } from '../../core/delegation/classify-call';
 import { isToolAgentName } from '../../core/naming/tool-agent';
 import type { LostCall, ReplacedWrite } from '../../core/thread/replaced-write';
-import { assertNever, parseJson, valueAt } from '../../core/values/json';
+import { assertNever, valueAt } from '../../core/values/json';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import type { CallEntry, CallJournal } from '../../storage/calls/call-journal';
+import { readSentInput } from '../../storage/calls/read-sent-input';
 import type { BegunTool } from '../../storage/transcript/entries';
 import type { ToolRecord } from '../tools/tool-types';
 import type { EarlierCall } from './types';
@@ -50,15 +50,12 @@ export function describeToolWrite(write: JournalWrite): ReplacedWrite {
 /** Describes a call without a record. Its input is in the model's answer. */
 export async function describeInterrupted(
   journal: CallJournal,
-  { place = '' }: CallEntry,
+  entry: CallEntry,
   isTolerated: boolean,
 ): Promise<Partial<LostCall>> {
-  const at = place.lastIndexOf('/');
-  const answer = journal.entryAt(place.slice(0, at));
-  const result = answer && ((await journal.recall(answer.call))?.result as LanguageModelV3GenerateResult);
-  const call = result?.content.filter((part) => part.type === 'tool-call')[Number(place.slice(at + 1))];
+  const input = await readSentInput(journal, entry);
   return {
-    ...(call && { shownInput: showInput(parseJson(call.input, call.input)) }),
+    ...(input !== undefined && { shownInput: showInput(input) }),
     ...(isTolerated && { isTolerated }),
   };
 }

@@ -15,8 +15,13 @@ import { type HumanAnswer, readHumanAnswer } from '../../core/task/approval';
 import { withApplicationFailure } from '../../core/errors/failure-info';
 import { CadreError, inputInvalid } from '../../core/errors/failures';
 import { canonicalJson } from '../../core/values/json';
-import { HAS_ATTRIBUTE, NEEDS_ATTENTION, NEEDS_ATTENTION_ATTRIBUTE } from '../../core/naming/names';
-import { waitId } from '../../core/task/bulk-retry';
+import {
+  HAS_ATTRIBUTE,
+  NEEDS_ATTENTION,
+  NEEDS_ATTENTION_ATTRIBUTE,
+  WAITING_TENANT_MEMO,
+} from '../../core/naming/names';
+import { hashParking, waitId } from '../../core/task/bulk-retry';
 import { type Question, openQuestions } from '../../core/task/details';
 import { type TaskPhase, isUnwinding, pivotPassed, stepState, planStep } from '../../core/event-log/state';
 import {
@@ -168,12 +173,15 @@ export class HumanInput {
    * unfinished work. A replay must not make these checks, because histories of 0.3.0 can have such a retry.
    */
   validateResolving(candidate: unknown): void {
-    const { step, how, wait } = this.checkResolving(candidate);
+    const { step, how, wait, hash } = this.checkResolving(candidate);
     const { state } = this.task;
     const identify = (one: Question): string | undefined =>
       how === 'accept' && one.kind === 'parked' ? hashChanges(one.failure) : waitId(state, one);
     const isShown = (one: Question): boolean => one.step === step && identify(one) === wait;
+    const isOnCard = (one: Question): boolean => one.kind === 'parked' && hashParking(state, one) === hash;
     withApplicationFailure(() => {
+      if (hash !== undefined && !openQuestions(state).some(isOnCard))
+        throw new CadreError('NotParked', `The step "${step}" was parked again. Read its new question`);
       if (wait !== undefined && !openQuestions(state).some(isShown))
         throw new CadreError('NotParked', `The step "${step}" has failed again since the preview`);
       const keeps = how === 'skip' && waitsAtLimit(state, step) && !hasFailedUndo(state, step);
@@ -273,7 +281,9 @@ export class HumanInput {
       ...(canonicalJson(memo[ASKED_MEMO] ?? {}) === canonicalJson(asked) ? {} : { [ASKED_MEMO]: asked }),
     };
     if (Object.keys(changes).length === 0) return;
-    upsertMemo(changes);
+    upsertMemo(
+      waits === null ? changes : { ...changes, [WAITING_TENANT_MEMO]: this.task.state.tenant ?? '' },
+    );
     if (memo[HAS_ATTRIBUTE] !== true) return;
     const value = isWaiting(phase) ? phase.kind : 'no';
     upsertSearchAttributes([{ key: NEEDS_ATTENTION_ATTRIBUTE, value }]);

@@ -148,7 +148,7 @@ test.concurrent.each<[string, (customer: Customer) => Promise<TaskHandle<unknown
   const task = await begin(customer);
   await until(() => asked.includes(`${task.id} release`));
   expect((await temporal(task).describe()).memo?.['needsAttention']).toBe('gold');
-  expect(await readInbox(cadre.client.temporal, [{ id: task.id, goal: '' }])).toMatchObject([
+  expect(await readInbox(cadre.client, [{ id: task.id, goal: '' }])).toMatchObject([
     { step: 'gold', undoing: true, failure: { type: 'UndoLate' }, answers: ['release'] },
   ]);
   await expect(task.resolve('gold', 'skip')).rejects.toThrow(/still runs/);

@@ -120,7 +120,7 @@ describe('an intent without outcome', () => {
       type: 'OutcomeUnknown',
       retryable: false,
       message: expect.stringMatching(/"charge".*2026-01-02T00:00:00/) as string,
-      fix: expect.stringContaining('cadre saga resolve ID STEP skip') as string,
+      fix: expect.stringContaining('cadre answer ID STEP skip') as string,
       details: { effect: 'charge' },
     });
     expect(world).toEqual([]);

@@ -104,14 +104,14 @@ test('a repair gets a worker that resumes no terminated task, and that stops whe
   await until(async () => (await temporal.workflow.count(query)).count > 0);
   cli.folder.write('refuse-solo-wrong', '');
   const undoing = undo('solo');
-  await undoing.says(/worker ready[^]*saga resolve/);
+  await undoing.says(/worker ready[^]*cadre answer/);
   await temporal.workflow.start('unknown', { workflowId: 'solo-other', taskQueue: 'solo' });
   await undoing.says(/This command stops its worker.*\n {2}The team has unrelated work: solo-other\n/);
   await kill(undoing);
   await temporal.workflow.getHandle('solo-other').terminate();
 
   rmSync(join(cli.folder.path, 'refuse-solo-wrong'));
-  const args = ['saga', 'resolve', 'solo-wrong.resume', 'pay', 'retry', '--cadre', 'solo'];
+  const args = ['answer', 'solo-wrong.resume', 'pay', 'retry', '--cadre', 'solo'];
   const resolved = await cli.start(args, LAPTOP).ended;
   sane(resolved);
   expect([resolved.code, resolved.stdout]).toEqual([0, expect.stringContaining('worker ready')]);

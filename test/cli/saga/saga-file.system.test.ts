@@ -266,27 +266,30 @@ describe('cadre saga run', () => {
     );
     const run = cli.follow(['saga', 'run', file, '--id', 'forward']);
     await run.says(
-      /ship +failed: no flight; needs attention \(retry \/ skip\)\n +→ npx --no-install cadre saga resolve forward ship ANSWER/,
+      /ship +failed: no flight; needs attention \(retry \/ skip\)\n +→ npx --no-install cadre answer forward ship ANSWER/,
     );
     const shown = await cli.run(['saga', 'show', 'forward']);
     sane(shown);
     expect(shown.stdout).toMatch(/^forward {2}needs attention: ship failed for good\n/);
     expect(shown.stdout).toMatch(/↑ pay +booker +PIVOT +completed/);
     expect(shown.stdout).toMatch(
-      /! ship failed for good: no flight \(retry \/ skip\)\n {2}→ npx --no-install cadre saga resolve forward ship ANSWER --note/,
+      /! ship failed for good: no flight \(retry \/ skip\)\n {2}→ npx --no-install cadre answer forward ship ANSWER --note/,
     );
     expect((await cli.run(['show', 'forward'])).stdout).toMatch(
-      /parked: no flight(.*\n)+.*→ npx --no-install cadre saga resolve/,
+      /parked: no flight(.*\n)+.*→ npx --no-install cadre answer/,
     );
     await until(async () =>
       jsonLines((await cli.run(['list', '--needs-attention', '--json'])).stdout).some(
         ({ id, needsAttention }) => id === 'forward' && needsAttention === 'ship',
       ),
     );
-    const wrong = await cli.run(['saga', 'resolve', 'forward', 'ship', 'fail', '--note', 'x']);
-    expect([wrong.code, wrong.stdout]).toEqual([2, expect.stringMatching(/the task can no longer fail/)]);
+    const wrong = await cli.run(['answer', 'forward', 'ship', 'fail', '--note', 'x']);
+    expect([wrong.code, wrong.stdout]).toEqual([
+      2,
+      expect.stringMatching(/point of no return[^]*to be retry or skip/),
+    ]);
     cli.folder.write('mended', '');
-    expect((await cli.run(['saga', 'resolve', 'forward', 'ship', 'retry'])).code).toBe(0);
+    expect((await cli.run(['answer', 'forward', 'ship', 'retry'])).code).toBe(0);
     const ended = await run.ended;
     sane(ended);
     expect(ended.code).toBe(0);

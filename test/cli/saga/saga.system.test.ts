@@ -49,28 +49,24 @@ test('a failed compensation waits, and can be found, shown and resolved', async 
   expect(shown.stdout).toMatch(
     /↓ hotel +booker +failed: the hotel does not answer +1 +[\d.]+ m?s +trip\/\S+\/hotel\/undo/,
   );
-  expect(shown.stdout).toMatch(/npx --no-install cadre saga resolve trip hotel ANSWER/);
+  expect(shown.stdout).toMatch(/npx --no-install cadre answer trip hotel ANSWER/);
   await until(async () => (await cli.run(['list', '--needs-attention'])).stdout.includes('waits: hotel'));
-  const wrong = await cli.run(['saga', 'resolve', 'trip', 'train', 'retry']);
+  const wrong = await cli.run(['answer', 'trip', 'train', 'retry']);
   sane(wrong);
   expect([wrong.code, wrong.stdout]).toEqual([
     1,
-    expect.stringMatching(/"train" does not wait for a person; hotel does/),
+    expect.stringMatching(/"train" of trip has no open question.*These steps wait: hotel/),
   ]);
-  expect((await cli.run(['saga', 'resolve', 'trip', 'hotel', 'skip'])).stdout).toMatch(/--note to say why/);
-  expect((await cli.run(['saga', 'resolve', 'trip', 'hotel', 'maybe'])).code).toBe(2);
+  expect((await cli.run(['answer', 'trip', 'hotel', 'skip'])).stdout).toMatch(/--note to say why/);
+  expect((await cli.run(['answer', 'trip', 'hotel', 'maybe'])).code).toBe(2);
   cli.folder.write('open', '');
-  const resolved = await cli.run([
-    'saga',
-    'resolve',
-    'trip',
-    'hotel',
-    'retry',
-    '--note',
-    'they are back',
-    '--json',
-  ]);
-  expect(json(resolved)).toEqual({ task: 'trip', step: 'hotel', how: 'retry', note: 'they are back' });
+  const resolved = await cli.run(['answer', 'trip', 'hotel', 'retry', '--note', 'they are back', '--json']);
+  expect(json(resolved)).toMatchObject({
+    task: 'trip',
+    step: 'hotel',
+    answer: 'retry',
+    note: 'they are back',
+  });
   const ended = await run.ended;
   sane(ended);
   expect(ended.code).toBe(1);
@@ -82,12 +78,12 @@ test('a failed compensation waits, and can be found, shown and resolved', async 
       { step: 'train', outcome: 'completed', kind: 'undone' },
     ],
   });
-  const late = await cli.run(['saga', 'resolve', 'trip', 'hotel', 'retry']);
+  const late = await cli.run(['answer', 'trip', 'hotel', 'retry']);
   sane(late);
   expect([late.code, late.stdout]).toEqual([
     1,
     expect.stringMatching(
-      /trip does not wait for a person: the task is compensated\n {2}→ Run `cadre show trip`/,
+      /"hotel" of trip has no open question\. A person has already answered "retry" \(they are back\)/,
     ),
   ]);
   const show = await cli.run(['show', 'trip']);

@@ -60,10 +60,9 @@ test('the input is shown for approval, and runs after a yes', async () => {
   sane(looked);
   expect(looked.code).toBe(0);
   expect(looked.stdout).toMatch(
-    /^pay {2}needs approval\. The agent pay would do this:\n {2}pay the invoice\n/,
+    /^May pay run with this input\?\n[^]*Instruction:\n {2}.pay the invoice.\n[^]*\n {2}no {3}pay does not run\./,
   );
   expect(looked.stdout).toMatch(/"to": "ACME",\n +"order": \{\n +"amount": 42/);
-  expect(looked.stdout).toContain(`hash  ${hash}`);
   expect(looked.stdout).toContain(
     `→ npx --no-install cadre answer paid pay ANSWER --hash ${hash.slice(0, 12)}`,
   );
@@ -103,7 +102,9 @@ test('a no rejects the step, and earlier steps are undone', async () => {
   sane(again);
   expect([again.code, again.stdout]).toEqual([
     1,
-    expect.stringMatching(/"pay" of refused has no open question: /),
+    expect.stringMatching(
+      /"pay" of refused has no open question\. A person has already answered "no" \(too dear\)/,
+    ),
   ]);
 });
 
@@ -120,10 +121,10 @@ test('an answer holds only for the input that it names', async () => {
   ]);
   expect((await cli.run(['answer', 'other', 'pay', 'perhaps'])).code).toBe(2);
   expect((await cli.run(['answer', 'other', 'draft', 'yes'])).stdout).toMatch(
-    /has no open question: completed/,
+    /has no open question. The step does not wait/,
   );
   expect((await cli.run(['answer', 'other', 'nothing', 'yes'])).stdout).toMatch(
-    /there is no such step \(steps that wait for an answer: pay\)/,
+    /There is no such step\. These steps wait: pay/,
   );
   expect((await cli.run(['answer', 'nowhere', 'pay', 'yes'])).stdout).toMatch(/There is no task "nowhere"/);
   expect((await cli.run(['answer', 'other', 'pay', 'yes', '--hash', hash.toUpperCase()])).code).toBe(0);

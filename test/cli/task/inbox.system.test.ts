@@ -50,18 +50,28 @@ test('everything that waits for a person is listed, with the command to type', a
   const listed = await cli.run(['inbox']);
   sane(listed);
   expect(listed.code).toBe(0);
-  expect(listed.stdout).toMatch(
-    /^all {2}pay asks: Shall I pay this\? \(yes \/ not now\)\n {2}for .* · from: ada · until 2\d{3}-.* UTC\n {2}→ npx --no-install cadre answer all pay {2}shows the whole question and its data\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME$/m,
-  );
-  expect(listed.stdout).toMatch(
-    /^all {2}ship asks for approval of its input .*\n {2}for .*\n {2}→ npx --no-install cadre answer all ship {2}shows the input\n {2}→ npx --no-install cadre answer all ship ANSWER/m,
-  );
-  expect(listed.stdout).toMatch(
-    /^all {2}tell failed for good: no such city \(retry \/ skip \/ fail\)\n {2}for .*\n {2}→ npx --no-install cadre saga resolve all tell/m,
-  );
-  expect(listed.stdout).toMatch(/^all {2}where asks: Where to\?\n {2}for .*\n {2}→ .* all where ANSWER/m);
-  expect(listed.stdout).toMatch(
-    /^all {2}why asks: Why, .*…\n {2}for .*\n {2}→ npx --no-install cadre answer all why {2}shows the whole question\n/m,
+  const cards = listed.stdout.replaceAll(/for [\d.]+ m?s|2\d{3}-.* UTC|\b[0-9a-f]{12}\b/g, '#').split('\n\n');
+  const command = '  → npx --no-install cadre answer all';
+  expect(cards).toEqual(
+    expect.arrayContaining([
+      `all  Shall I pay this? (yes / not now)
+  # · step pay · from: ada · until #
+  About: {"to":"ACME"}
+${command} pay  shows the whole card
+${command} pay ANSWER --hash # --as NAME`,
+      `all  May echo run with this input? (yes / no)
+  # · step ship
+  Input of echo: 1
+${command} ship  shows the whole card
+${command} ship ANSWER --hash #`,
+      expect.stringMatching(
+        /^all {2}broken has run out of attempts \(retry \/ skip \/ fail\)\n[^]*Error: CityUnknown: no such city\n.*\n.* all tell ANSWER --hash # --note/,
+      ),
+      `all  Where to?
+  # · step where · until #
+${command} where ANSWER --hash #`,
+      expect.stringMatching(/^all {2}Why, .*…\n.*\n.* all why {2}shows the whole card\n/),
+    ]),
   );
   expect(listed.stdout).toMatch(/\n5 questions wait for a person in the cadre "cadre"\.\n$/);
   const items = await inbox('all');
@@ -88,7 +98,7 @@ test('a question is shown with its subject, and only the permitted answers and p
   const shown = await cli.run(['answer', 'all', 'pay']);
   sane(shown);
   expect(shown.stdout).toMatch(
-    /^pay {2}clerk asks:\n {2}Shall I pay\n {2}this\?\n\n {2}\{\n {4}"to": "ACME"\n {2}\}\n\n {2}answers {2}yes, not now\n {2}from {2}ada\n {2}until {2}\S+ UTC\n {2}hash {2}([0-9a-f]{64})\n\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME\n$/,
+    /^Shall I pay\nthis\?\n {2}task all · step pay · from: ada · until \S+ UTC\n {2}The agent clerk asks .*\n\n {2}About:\n {2}\{\n {4}"to": "ACME"\n {2}\}\n\n {2}answers {2}yes, not now\n\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME\n$/,
   );
   const { hash } = json(await cli.run(['answer', 'all', 'pay', '--json']));
   const refused = await cli.run(['answer', 'all', 'pay', 'perhaps', '--as', 'ada']);
@@ -121,7 +131,7 @@ test('a question is shown with its subject, and only the permitted answers and p
   sane(again);
   expect([again.code, again.stdout]).toEqual([
     1,
-    expect.stringMatching(/"pay" of all has no open question: /),
+    expect.stringMatching(/"pay" of all has no open question. ada has already answered "not now"/),
   ]);
   await until(async () =>
     (await cli.run(['show', 'all', '--events'])).stdout.includes('answered by ada: not now (too dear)'),
@@ -139,6 +149,26 @@ test('a question without options accepts any text', async () => {
     const { stdout } = await cli.run(['show', 'all', '--events']);
     return stdout.includes('A person answered: Rome, or Bari');
   });
+});
+
+test('retry takes the id of a task, and answer decides its parked step only with the latest hash', async () => {
+  const show = async () =>
+    jsonLines((await cli.run(['answer', 'all', '--json'])).stdout).find(({ step }) => step === 'tell');
+  const first = await show();
+  expect(json(await cli.run(['retry', 'all', '--as', 'ada', '--json']))).toMatchObject({
+    steps: ['tell'],
+    left: [{ step: 'ship' }, { step: 'why' }],
+  });
+  let second = first;
+  await until(async () => (second = await show()) !== undefined);
+  const skip = (shown: typeof first) =>
+    cli.run(['answer', 'all', 'tell', 'skip', '--note', 'by phone', '--hash', String(shown?.['hash'])]);
+  expect([(await skip(first)).code, (await skip(second)).code]).toEqual([1, 0]);
+  expect((await cli.run(['log', 'all'])).stdout).toMatch(
+    /ada chose to try the step again[^]*skip the step: by phone/,
+  );
+  const nothing = await cli.run(['accept', 'all', '--note', 'x']);
+  expect([nothing.code, nothing.stdout]).toEqual([1, expect.stringContaining('all has nothing to accept')]);
 });
 
 test('an unknown team has an empty inbox', async () => {

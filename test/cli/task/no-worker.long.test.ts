@@ -73,7 +73,7 @@ test('after 30 s without a worker, commands and programs fail and report whether
   const [sent, answered, resolved, value, error] = await Promise.all([
     answering,
     cli.run(['answer', 'unsent', 'pay', 'yes']),
-    cli.run(['saga', 'resolve', 'unsent', 'pay', 'retry', '--no-worker']),
+    cli.run(['answer', 'unsent', 'pay', 'no', '--no-worker']),
     cli.run(['answer', 'unsent', 'pay', 'yes', '--json']),
     saga.resolve('pay', 'retry').catch((thrown: unknown) => thrown),
   ]);

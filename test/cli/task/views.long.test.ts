@@ -121,7 +121,7 @@ describe('a task with a key that the reader lacks', () => {
     const task = await client.startSaga({ name: 'waits', steps }, { id: 'waits' });
     await until(async () => (await task.describe()).state.phase.kind === 'awaitingApproval');
     const inboxOf = (...ids: string[]) =>
-      readInbox(client.temporal, Readable.from(ids.map((id) => ({ id, goal: '' }))));
+      readInbox(client, Readable.from(ids.map((id) => ({ id, goal: '' }))));
     expect(await inboxOf('sealed', 'waits')).toMatchObject([{ task: 'waits' }]);
     expect(warn.mock.calls).toEqual([[expect.stringContaining('sealed'), { code: 'CADRE_UNREADABLE_TASK' }]]);
     await expect(inboxOf('sealed')).rejects.toMatchObject(unreadable);

@@ -101,7 +101,7 @@ test('the page and the list of budgets send no query and no update', async () =>
     api.leader(),
     api.agents(),
     api.knowledge(),
-    api.inbox({ limit: 10 }),
+    api.inbox({}),
     api.waiting(),
   ]);
   await Promise.all([api.cost({ by: 'model' }), api.tasks({ limit: 10 }), api.task({ id: 'newer' })]);

@@ -54,13 +54,13 @@ test('a failed step that waits can be retried or skipped, and failed if it is be
   expect(wordsOf(before)).toEqual([
     {
       text: 'pay failed for good: no | answer (retry / skip / fail)',
-      command: 'npx --no-install cadre saga resolve order-42 pay ANSWER --note "..."',
+      command: 'npx --no-install cadre answer order-42 pay ANSWER --note "..."',
     },
   ]);
   const after = state(completed('pay'), parked('ship'));
   expect(wordsOf(after)[0]?.text).toBe('ship failed for good: no | answer (retry / skip)');
   expect(taskDetails(after).split('\n')).toContain(
-    '- ship failed for good: no \\| answer (retry / skip): `npx --no-install cadre saga resolve order-42 ship ANSWER --note "..."`',
+    '- ship failed for good: no \\| answer (retry / skip): `npx --no-install cadre answer order-42 ship ANSWER --note "..."`',
   );
 });
 
@@ -75,19 +75,19 @@ test('only failed compensations are asked about, and no step that waited before'
   expect(wordsOf(stuck)).toEqual([
     {
       text: 'reserve cannot be undone: no | answer (retry / skip)',
-      command: 'npx --no-install cadre saga resolve order-42 reserve ANSWER --note "..."',
+      command: 'npx --no-install cadre answer order-42 reserve ANSWER --note "..."',
     },
   ]);
 });
 
 test('an ended task asks nothing', () => {
   const ended = state(parked('pay'), { type: 'taskTerminated', how: 'terminated' });
-  expect(taskDetails(ended)).not.toContain('cadre saga resolve');
+  expect(taskDetails(ended)).not.toContain('cadre answer');
 });
 
 test('the commands name the workflow that asks, also after a resume', () => {
   expect(taskDetails(state(parked('pay')), 'order-42.resume')).toContain(
-    '`npx --no-install cadre saga resolve order-42.resume pay',
+    '`npx --no-install cadre answer order-42.resume pay',
   );
 });
 

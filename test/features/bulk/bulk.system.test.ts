@@ -203,7 +203,7 @@ test('a bulk retry never repeats an effect of unknown outcome, but a single one 
   await client.retry({ tenant: 'b' }, { token });
   const step = await untilWaiting('b1', 'OutcomeUnknown');
   const again = await cli.run(['retry', '--tenant', 'b', '--yes', '--token', token]);
-  expect([again.code, again.stdout]).toEqual([1, expect.stringContaining(`cadre saga resolve b1 ${step}`)]);
+  expect([again.code, again.stdout]).toEqual([1, expect.stringContaining(`cadre answer b1 ${step}`)]);
   expect((await preview('Retry', 'b', 0, 1)).left).toMatchObject([{ reason: 'needsDecision', step }]);
   await preview('Cancel', 'b', 0, 1);
   expect(effectsOf('b1')).toEqual(['charge b1']);
@@ -312,7 +312,8 @@ test('a deletion removes the id from the stored list, and prune removes the list
 
 test.each([
   ['retry', 'Expected a selection to retry'],
-  ['retry a1', 'cadre saga resolve a1 STEP retry'],
+  ['retry a1 --tenant a', 'cannot be combined'],
+  ['retry --tenant a --note x', 'need the id of one task'],
   ['retry --tenant a --yes', '--token'],
   ['cancel', 'Expected an id or a selection to cancel'],
   ['cancel a0 --tenant a', 'cannot be combined'],

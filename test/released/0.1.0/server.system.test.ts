@@ -142,7 +142,7 @@ test('a model agent takes its recorded answers and asks only for the next', asyn
 
 test('a parked saga goes on once it is resolved, and one that awaits approval once it has it', async () => {
   appendFileSync(file('effects.log'), 'the depot opens\n');
-  await cli.values(['saga', 'resolve', 'order-42', 'ship', 'retry', '--note', 'the depot is open']);
+  await cli.values(['answer', 'order-42', 'ship', 'retry', '--note', 'the depot is open']);
   expect(await client.task('order-42').result()).toEqual({ ship: { parcel: 'P-42' } });
   const { hash } = await client.task('order-43').question('charge');
   await client.task('order-43').answer('charge', 'yes', { hash, note: 'the customer agreed' });

@@ -87,7 +87,7 @@ function start(body: typeof run): Promise<TaskHandle<unknown>> {
 const pay = async ({ call }: RunContext) => [await call(stock, null), await call(payment, null)];
 const payAndFail = async (context: RunContext) => [await pay(context), await context.call(shipping, null)];
 const payAgain = ({ call }: RunContext) => call(payment, 'lost').catch(() => call(mail, null));
-const readItems = ({ id }: TaskHandle<unknown>) => readInbox(cadre.client.temporal, [{ id, goal: '' }]);
+const readItems = ({ id }: TaskHandle<unknown>) => readInbox(cadre.client, [{ id, goal: '' }]);
 
 /** Skips time until the compensation has used up its attempts. */
 async function runOut(): Promise<void> {

@@ -2,7 +2,7 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { isNotFound } from '../../../client/connection/grpc-status';
 import { runningOf } from '../../../client/listing/listed';
-import type { InboxItem } from '../../../client/task/inbox';
+import type { BlockingTask } from '../../../client/task/inbox';
 import type { TaskDescription } from '../../../client/task/task-description';
 import { QUEUE_WORKFLOW, resumeId, taskQueue } from '../../../core/naming/names';
 import { type QueueEntry, queueId } from '../../../core/task/queue';
@@ -30,19 +30,18 @@ export async function withQueueHolder(client: Client, task: TaskDescription): Pr
 }
 
 /** Lists the terminated tasks that hold a key. About a second behind. */
-export async function listBlockingTasks(client: Client, cadre: string): Promise<InboxItem[]> {
+export async function listBlockingTasks(client: Client, cadre: string): Promise<BlockingTask[]> {
   const entries: QueueEntry[] = [];
   for await (const { memo } of runningOf(client, QUEUE_WORKFLOW, taskQueue(cadre))) {
     const holder = memo?.[HOLDER_MEMO];
     if (isEntry(holder)) entries.push(holder);
   }
   const holders = await mapConcurrently(entries, READ_AT_ONCE, (entry) => describeHolder(client, entry));
-  return holders.flatMap((holder): InboxItem[] => {
+  return holders.flatMap((holder): BlockingTask[] => {
     if (holder === undefined || !isCutOff(holder)) return [];
-    const { workflowId: task, memo, closeTime } = holder;
+    const { workflowId: id, memo, closeTime } = holder;
     const goal = typeof memo?.['goal'] === 'string' ? memo['goal'] : '';
-    const since = closeTime?.getTime() ?? 0;
-    return [{ kind: 'blocksQueue', task, goal, step: '', agent: '', instruction: '', since }];
+    return [{ id, goal, since: closeTime?.getTime() ?? 0 }];
   });
 }
 

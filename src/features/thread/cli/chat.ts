@@ -137,7 +137,7 @@ async function chat(agent: string, flags: ChatFlags, output: Output): Promise<nu
             output.line(formatNoticeLine(notice));
             output.value({ turn: turn.id, notice });
           }
-          code = (await followTurn(thread, turn, keyboard, output, signal, chatAdvice(id))) || code;
+          code = (await followTurn(client, thread, turn, keyboard, output, signal, chatAdvice(id))) || code;
         }
       } finally {
         keyboard.close();

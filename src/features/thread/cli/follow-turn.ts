@@ -5,9 +5,9 @@ import { isCadreError } from '../../../core/errors/failures';
 import { LEFT_THREAD_MEMO } from '../../../core/naming/names';
 import { orAborted } from '../../../core/time/or-aborted';
 import type { QuestionPart } from '../../../core/streams/part';
-import { ANSWERS, matchingOption } from '../../../core/task/approval';
-import { answerCommand } from '../../../core/task/details';
-import { writeQuestion } from '../../../cli-kit/task/write-question';
+import { matchingOption } from '../../../core/task/approval';
+import type { CadreClient } from '../../../assembly/cadre-client';
+import { formatAnswerCommand, writeCard } from '../../../cli-kit/task/write-card';
 import { EXIT } from '../../../cli-kit/exit';
 import type { Output } from '../../../cli-kit/output';
 import { type Advise, reportError } from '../../../cli-kit/report-error';
@@ -26,6 +26,7 @@ const WAIT_INTERVAL = 3000;
 
 /** Returns an exit code. `EXIT.interrupted`: the turn continues without this command. */
 export async function followTurn(
+  client: CadreClient,
   thread: Pick<Thread, 'messages' | 'handleOf'>,
   turn: TaskHandle<unknown>,
   keyboard: Keyboard,
@@ -53,7 +54,7 @@ export async function followTurn(
       lines.write(part);
       if (part.type !== 'question') continue;
       keyboard.onInterrupt = undefined;
-      if (!(await answer(turn, part, keyboard, output))) return EXIT.interrupted;
+      if (!(await answer(client, turn.id, part, keyboard, output))) return EXIT.interrupted;
       keyboard.onInterrupt = cancel;
     }
     if (isStopped && (await leavesThreadEarly(turn, signal))) {
@@ -134,26 +135,27 @@ async function watchWaits(
 
 /** Returns false if the input ends before the question has an answer. */
 async function answer(
-  turn: TaskHandle<unknown>,
+  client: CadreClient,
+  turn: string,
   { step, hash }: QuestionPart,
   keyboard: Keyboard,
   output: Output,
 ): Promise<boolean> {
   try {
-    const question = await turn.question(step);
-    if (question.hash !== hash) return true;
-    writeQuestion(question, output);
-    if (question.kind === 'question' && question.from !== undefined) {
-      output.line(`  → ${answerCommand(turn.id, question)}`);
+    const card = (await client.cards(turn)).find((one) => one.step === step && one.hash === hash);
+    if (card === undefined) return true;
+    writeCard(card, output);
+    const options = card.answers?.map((one) => one.answer);
+    if (card.from !== undefined || options?.length === 0) {
+      output.line(`  → ${formatAnswerCommand(card)}`);
       return true;
     }
-    const options = question.kind === 'approval' ? ANSWERS : question.options;
     for (;;) {
       const typed = await keyboard.read(options === undefined ? '? ' : `${options.join(' / ')}? `);
       if (typed === undefined) return false;
       const chosen = matchingOption(typed, options);
       if (options?.some((one) => one === chosen) === false) continue;
-      await turn.answer(step, chosen, { hash });
+      await client.answer(card, chosen);
       return true;
     }
   } catch (error) {

@@ -11,7 +11,8 @@ import { isRecord } from '../../../core/values/json';
 import type { FeedItem, PageApi, PageFailure } from '../api';
 import { CHAT_ROUTE } from '../chat-api';
 import { serveFetch } from './serve-fetch';
-import { Guard, SECURITY_HEADERS } from './guard';
+import { SECURITY_HEADERS } from '../http/security-headers';
+import { Guard } from './guard';
 import { KeptAnswers } from './idempotency';
 import { pageFailure } from './page-failure';
 import { DIST } from '../../../util/package-folders';
@@ -217,7 +218,6 @@ class Requests {
 
 /** The functions that the page may call. */
 const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
-  'accept',
   'agents',
   'answer',
   'breakers',
@@ -226,7 +226,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'bulkReports',
   'calls',
   'cancel',
-  'changedCalls',
+  'cards',
   'chatAgents',
   'chatFailure',
   'chatHistory',
@@ -250,11 +250,9 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'operate',
   'pauseSchedule',
   'previewTry',
-  'question',
   'recentCalls',
   'rehearsal',
   'rehearsals',
-  'resolve',
   'results',
   'resume',
   'retry',

@@ -26,7 +26,6 @@ import type { TaskInput } from '../../../core/task/input';
 import { readScope } from '../../../core/task/task-scope';
 import { storeFile } from '../../../storage/store-file';
 import type {
-  AnswerRequest,
   BreakerRequest,
   EvaluationSummary,
   FeedItem,
@@ -48,7 +47,7 @@ import { Chats } from './chats';
 import { listChatAgents } from './chat-agents';
 import { readFolderChanges } from './folder-changes';
 import { deriveMessageId, deriveTaskId, startOnce } from './idempotency';
-import { readInboxPage } from './inbox-page';
+import { TeamInbox } from '../client/team-inbox';
 import { RecentCalls } from './recent-calls';
 import { resultsText } from './results-download';
 import type { TeamMembers } from './required-approval';
@@ -127,7 +126,9 @@ export class TeamApi implements PageApi {
     return { cadre, ...this.options.info, forms, agentForms, agents, toolNames, memoryFields, plans };
   }
 
-  inbox: PageApi['inbox'] = ({ limit }) => readInboxPage(this.client, limit);
+  inbox: PageApi['inbox'] = (request) => new TeamInbox(this.client).inbox(request);
+  cards: PageApi['cards'] = (request) => new TeamInbox(this.client).cards(request);
+  answer: PageApi['answer'] = (request) => new TeamInbox(this.client).answer(request);
   teamsWithWorkers: PageApi['teamsWithWorkers'] = () =>
     findTeamsWithWorkers(this.client.temporal, this.client.cadre);
   leader: PageApi['leader'] = () => readLeader(this.client.temporal, this.client.cadre);
@@ -266,10 +267,6 @@ export class TeamApi implements PageApi {
     runTryProcess(this.client, this.options.configFile, { type: 'preview', ref }, signal);
   tryCall: PageApi['tryCall'] = (request, signal) =>
     runTryProcess(this.client, this.options.configFile, { ...request, type: 'try' }, signal);
-  question: PageApi['question'] = ({ id, step }) => this.client.task(id).question(step);
-  changedCalls: PageApi['changedCalls'] = ({ id }) => this.client.task(id).changedCalls();
-  accept: PageApi['accept'] = ({ id, step, hash, note }) =>
-    this.client.task(id).acceptChanges(step, hash, note);
   stored: PageApi['stored'] = ({ value }) => storedValue(this.client.artifacts, value);
   folderChanges: PageApi['folderChanges'] = (request) => readFolderChanges(this.client.artifacts, request);
 
@@ -308,15 +305,10 @@ export class TeamApi implements PageApi {
       : this.client.startWorkflow(task.workflow, checked, { ...options, parse: false, task: task.name });
   }
 
-  answer({ id, step, answer, by, hash, note }: AnswerRequest): Promise<void> {
-    return this.client.task(id).answer(step, answer, { hash, note, ...(by === '' ? {} : { by }) });
-  }
-
   send: PageApi['send'] = (request) =>
     this.client.task(request.id).send(request.name, request.data, deriveMessageId(request));
   say: PageApi['say'] = (request) =>
     this.client.task(request.id).say(request.text, { step: request.step, ...deriveMessageId(request) });
-  resolve: PageApi['resolve'] = ({ id, step, how, note }) => this.client.task(id).resolve(step, how, note);
 
   async cancel({ id, undo, step }: Parameters<PageApi['cancel']>[0]): Promise<void> {
     if (step !== undefined) return this.client.task(id).cancel({ step });

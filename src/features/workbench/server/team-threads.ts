@@ -102,7 +102,7 @@ export class TeamThreads {
     const waiting = jobs.filter(({ status }) => status === 'waiting').map(({ task }) => task);
     if (turn !== undefined && (await this.stateOf(turn)) === 'waiting') waiting.push(turn);
     return readInbox(
-      this.client.temporal,
+      this.client,
       waiting.map((id) => ({ id, goal: '' })),
     );
   }
@@ -113,7 +113,7 @@ export class TeamThreads {
     for await (const task of this.client.list({ needsAttention: true, limit: WAITING_MAXIMUM })) {
       if (isTurn(originalId(task.id)) && (await this.ofTask(task.id))?.key === key) waiting.push(task);
     }
-    const items = await readInbox(this.client.temporal, waiting);
+    const items = await readInbox(this.client, waiting);
     // A turn that has failed or was stopped undoes its own steps. A completed one has a separate task for that.
     return items.filter((item) => !isTurn(item.task) || (item.kind === 'parked' && item.undoing));
   }

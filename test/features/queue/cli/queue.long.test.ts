@@ -61,7 +61,7 @@ test('show and log name the task ahead, and inbox names the terminated holder', 
   });
   expect((await cli.run(['log', 'sync-3'])).stdout).toContain('in its queue for the task sync-2');
   expect((await cli.run(['inbox'])).stdout).toMatch(
-    /sync-1 {2}was terminated, and blocks its queue\n.*\n.*cadre saga resume sync-1\n/,
+    /sync-1 {2}The task was terminated, and blocks its queue \(resume\)\n[^]*cadre answer sync-1 queue ANSWER/,
   );
   const items = jsonLines((await cli.run(['inbox', '--json'])).stdout);
   expect(items).toMatchObject([{ kind: 'blocksQueue', task: 'sync-1' }]);

@@ -362,7 +362,7 @@ describe('a turn that continues after failed work', () => {
     await turn.resolve(SHIP, 'release', 'The carriers share nothing');
     await waitFor(turn, (state) => openQuestions(state).length === 2);
     expect(await turn.readWait()).toBeNull();
-    const [undo, question] = await readInbox(cadre.client.temporal, [{ id: turn.id, goal: '' }]);
+    const [undo, question] = await readInbox(cadre.client, [{ id: turn.id, goal: '' }]);
     expect(undo).toMatchObject({ step: SHIP, agent: 'north', replaced: 'north', undoing: true });
     expect(question).toMatchObject({ step: SHIP, agent: 'south', kind: 'question' });
     expect(undo?.since).toBeLessThan(question?.since ?? 0);

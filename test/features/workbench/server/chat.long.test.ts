@@ -154,7 +154,7 @@ import { api, bank, cadre, gates, press, restartServer, say, server } from './ch
     const { threads } = await api.threads({ id: 'bob/monday', limit: 1 });
     const page = await visit(`/threads/${threads[0]?.key}`);
     await page.getByRole('heading', { name: 'call refund rug' }).waitFor();
-    await page.getByRole('list', { name: 'Messages' }).getByRole('button', { name: 'yes' }).click();
+    await page.getByRole('list', { name: 'Messages' }).getByRole('button', { name: 'Approve' }).click();
     expect(await turn.result()).toBe('Result: refunded rug');
   });
 });

@@ -2,6 +2,10 @@
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Locator, Page } from 'playwright-core';
+import type { QuestionCard } from '../../../../src/core/cards/card';
+import { describeQuestion } from '../../../../src/core/cards/describe-question';
+import { foldTask } from '../../../../src/core/event-log/fold';
+import { openQuestions } from '../../../../src/core/task/details';
 import type { LoggedTaskEvent } from '../../../../src/core/event-log/projection';
 import type { TaskEvent } from '../../../../src/core/event-log/event';
 import { buildTimeline } from '../../../../src/core/timeline/build-timeline';
@@ -144,6 +148,24 @@ const VALUES = JSON.parse(
 const inputOf = (name: string): unknown =>
   name === 'values' ? VALUES : { [textOf(name).slice(0, 100)]: textOf(name) };
 
+/** The text is also the task's user, and the name and the result of an earlier call. */
+function cardsOf(name: string): QuestionCard[] {
+  const text = at(textOf(name), 2000);
+  const state = { ...foldTask(eventsOf(textOf(name))), context: { user: text } as never };
+  const effect = { name: text, result: text, outcome: 'completed', undo: 'none' } as const;
+  return openQuestions(state).map((wait) =>
+    describeQuestion({
+      task: name,
+      state,
+      wait,
+      since: 0,
+      call: { name: 'writer', input: wait.kind === 'approval' ? inputOf(name) : text },
+      about: text,
+      earlier: { effects: wait.kind === 'question' ? [effect] : [], omitted: 0 },
+    }),
+  );
+}
+
 /** The functions of the team view, with the texts as names, values and decisions. */
 function teamApi(): object {
   const each = <Value>(make: (text: string) => Value): Value[] =>
@@ -241,41 +263,12 @@ const api = {
     }),
   inbox: () =>
     Promise.resolve({
-      more: false,
-      items: names.map((name) => ({
-        ...AGENT,
-        kind: 'question',
-        task: name,
-        step: 'ask',
-        name: 'question',
-        goal: at(textOf(name), 8000),
-        question: at(textOf(name), 2000),
-        hash: HASH,
-        since: 0,
-      })),
+      unreadable: 0,
+      cards: names.flatMap((name) => cardsOf(name).filter(({ step }) => step === 'ask')),
     }),
   ...teamApi(),
   task: ({ id }) => Promise.resolve({ family: { id, status: 'running', children: [] } }),
-  question: ({ id, step }) =>
-    Promise.resolve(
-      step === 'pay'
-        ? {
-            ...AGENT,
-            kind: 'approval',
-            step,
-            input: inputOf(id),
-            hash: HASH,
-          }
-        : {
-            ...AGENT,
-            kind: 'question',
-            step,
-            name: 'question',
-            question: 'x',
-            about: textOf(id),
-            hash: HASH,
-          },
-    ),
+  cards: ({ id }) => Promise.resolve({ cards: cardsOf(id) }),
   async *feed({ id }, signal) {
     const text = textOf(id);
     yield { kind: 'events', events: eventsOf(text) } as const;
@@ -359,8 +352,8 @@ browserTest(
     for (const name of names.toSorted((one, other) => widthOf(one) - widthOf(other))) {
       const text = textOf(name);
       await go(page, `/tasks/${encodeURIComponent(name)}`);
-      const approval = page.locator('.question', { hasText: 'Approve the step pay?' });
-      await approval.locator('.value').waitFor();
+      const approval = page.locator('.question', { hasText: 'The step pay needs an approval' });
+      await approval.locator('.value').last().waitFor();
       await page.evaluate(`document.querySelector('[data-step="out"]').click()`);
       const panel = page.locator('[aria-label="Step out"]');
       // The end of a long output needs a click. A person who approves a text sees all of it.
@@ -391,7 +384,11 @@ browserTest('an approval shows characters that are invisible or change the order
   };
   for (const [name, shown] of Object.entries(exact)) {
     await go(page, `/tasks/${encodeURIComponent(name)}`);
-    const value = page.getByRole('article').filter({ hasText: 'Approve the step pay?' }).locator('.value');
+    const value = page
+      .getByRole('article')
+      .filter({ hasText: 'The step pay needs an approval' })
+      .locator('.value')
+      .last();
     await value.waitFor();
     // The key of the input has the same text.
     expect((await value.innerText()).split(shown.slice(0, 40)).length - 1).toBe(2);
@@ -439,7 +436,11 @@ browserTest("a user's facts are harmless", async () => {
 
 browserTest('an approval shows emoji as they are, special keys, and values in many lists', async () => {
   const page = await open(server.link('tag characters'));
-  const value = page.getByRole('article').filter({ hasText: 'Approve the step pay?' }).locator('.value');
+  const value = page
+    .getByRole('article')
+    .filter({ hasText: 'The step pay needs an approval' })
+    .locator('.value')
+    .last();
   await value.getByText('\u{1f469}\u200d\u{1f680} \u2764\ufe0f').first().waitFor();
   await go(page, '/tasks/values');
   await value.getByText('__proto__').waitFor();

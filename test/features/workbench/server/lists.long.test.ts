@@ -189,7 +189,7 @@ describe.each([500, 5000])('with %i workflows', (size) => {
     expect(countPages()).toBe(8);
   });
 
-  test('the inbox reads the histories of only its limit', async () => {
+  test('the inbox reads the histories of only one page', async () => {
     const fields = { [NEEDS_ATTENTION]: defaultPayloadConverter.toPayload('ask') };
     const countPages = await listCopies('late', size, { status: 1, closeTime: null, memo: { fields } });
     const { workflowService } = cadre.client.temporal;
@@ -197,9 +197,9 @@ describe.each([500, 5000])('with %i workflows', (size) => {
       jest.spyOn(workflowService, 'describeWorkflowExecution'),
       jest.spyOn(workflowService, 'getWorkflowExecutionHistory'),
     ];
-    expect(await api.inbox({ limit: 2 })).toMatchObject({ more: true });
+    expect(await api.inbox({})).toMatchObject({ next: { after: expect.anything() } });
     const read = JSON.stringify(reads.map(({ mock }) => mock.calls)).match(/copy-\d+/g);
-    expect([countPages(), new Set(read).size]).toEqual([2, 2]);
+    expect([countPages(), new Set(read).size]).toEqual([size / 500, 20]);
   });
 
   test('the list of threads stops in a long thread, and says so', async () => {

@@ -290,7 +290,7 @@ browserTest('the plan follows the steps, and text appears while an agent writes'
 browserTest('an approval shows the exact input, and the log has the name and the note', async () => {
   const input = { euros: 120, to: 'Printer\u202e & **Sons**' };
   const page = await show(await start([{ ...step('pay', 'echo', { input }), approval: {} }]));
-  await page.getByRole('heading', { name: 'Approve the step pay?' }).waitFor();
+  await page.getByText('The step pay needs an approval').waitFor();
   const card = page.getByRole('article');
   await card.getByText('euros').waitFor();
   expect(await card.innerText()).toMatch(/euros\s+120\s+to\s+Printer\[U\+202E\] & \*\*Sons\*\*/);

@@ -1,5 +1,7 @@
 /** A call in an answer. The developer approves it here, or types the output of a browser tool. */
 import type { JSX } from 'preact';
+import type { CardAnswer } from '../../../../core/cards/card';
+import type { TaskCards } from '../../client/inbox-api';
 import { omitUndefined } from '../../../../core/values/omit-undefined';
 import { call as callServer } from '../data/call';
 import { useKept } from '../data/use-kept';
@@ -7,6 +9,9 @@ import { usePolled } from '../data/use-polled';
 import { jsonProblem } from '../data/json-problem';
 import { Action } from '../parts/action';
 import { CallSummary } from '../parts/call-summary';
+import { Advice, CardBody } from '../parts/card-body';
+import { Failure } from '../parts/failure';
+import { Answers } from '../parts/question-card';
 import { Value } from '../parts/value';
 import { type Call, type Chat, needsOutput } from './open-chat';
 
@@ -35,7 +40,7 @@ const VERBS: Readonly<Record<Exclude<Call['state'], 'output-error'>, string>> = 
 
 export function ToolCall({ chat, call, asks, isUndone, turn }: ToolCallProps): JSX.Element {
   if (asks && call.state === 'approval-requested')
-    return <Approval key={call.approval.id} chat={chat} call={call} turn={turn} id={call.approval.id} />;
+    return <Approval key={call.approval.id} chat={chat} turn={turn} id={call.approval.id} />;
   if (asks && needsOutput(call)) return <BrowserOutput chat={chat} call={call} turn={turn} />;
   const { state, input, output, errorText } = call;
   return (
@@ -55,25 +60,34 @@ export function ToolCall({ chat, call, asks, isUndone, turn }: ToolCallProps): J
   );
 }
 
-function Approval({ chat, call, turn, id }: CallProps & { readonly id: string }): JSX.Element {
+/** Answers through the chat's own route, as an app's page does. That route does not say if another person was first. */
+function Approval({ chat, turn, id }: Omit<CallProps, 'call'> & { readonly id: string }): JSX.Element {
   const [reason, setReason] = useKept(`reason ${turn} ${id}`, '');
-  // The question also says why the call asks, for example because of untrusted text.
-  const { value: questions } = usePolled(
-    () => callServer('chatQuestions', { id: chat.id }),
-    id,
-    QUESTIONS_INTERVAL,
-  );
-  const asked = questions?.find((one) => 'hash' in one && id === `${one.hash}:${one.step}`);
-  const respond = async (approved: boolean): Promise<void> => {
-    await chat.addToolApprovalResponse({ id, approved, ...(reason !== '' && { reason }) });
+  const [hash = '', step = ''] = id.split(':');
+  const readCard = (): Promise<TaskCards> => callServer('cards', { id: turn, step, hash });
+  const { value, error, reload } = usePolled(readCard, id, QUESTIONS_INTERVAL);
+  const [card] = value?.cards ?? [];
+  const respond = async (_key: string, { answer }: CardAnswer): Promise<void> => {
+    if ((await readCard()).closed !== undefined) return reload();
+    await chat.addToolApprovalResponse({ id, approved: answer === 'yes', ...(reason !== '' && { reason }) });
     await chat.sendMessage();
   };
+  if (value?.closed !== undefined)
+    return (
+      <div class="outcome warning" role="status">
+        <p>{value.closed}.</p>
+        <button type="button" class="quiet" onClick={() => location.reload()}>
+          Show the rest of the answer
+        </button>
+      </div>
+    );
+  if (card === undefined)
+    return error ? <Failure failure={error} /> : <p class="faint">Reading the question…</p>;
+  // The AI SDK's approvals have only two answers.
+  const answers = card.answers?.filter(({ answer }) => answer !== 'always') ?? [];
   return (
-    <article class="question">
-      <h2>
-        {asked?.kind === 'question' ? asked.question : `May the tool ${readName(call)} run with this input?`}
-      </h2>
-      <Value exact value={call.input} />
+    <article class="question" aria-label={card.title}>
+      <CardBody card={card} />
       <label>
         Reason <span class="faint">(optional)</span>
         <input
@@ -82,14 +96,8 @@ function Approval({ chat, call, turn, id }: CallProps & { readonly id: string })
           onInput={({ currentTarget }) => setReason(currentTarget.value)}
         />
       </label>
-      <div class="actions">
-        <Action kind="primary" subject={`${id} yes`} run={() => respond(true)}>
-          Approve
-        </Action>
-        <Action subject={`${id} no`} run={() => respond(false)}>
-          Refuse
-        </Action>
-      </div>
+      <Answers answers={answers} subject={id} send={respond} />
+      <Advice card={card} />
     </article>
   );
 }

@@ -8,13 +8,11 @@ showHiddenCharacters();
 /** The functions that start or decide something. */
 type Changes = Pick<
   PageApi,
-  | 'accept'
   | 'answer'
   | 'cancel'
   | 'fork'
   | 'operate'
   | 'pauseSchedule'
-  | 'resolve'
   | 'resume'
   | 'retry'
   | 'say'
@@ -25,7 +23,10 @@ type Changes = Pick<
 >;
 
 /** The other functions that return one answer. */
-type Calls = Omit<PageApi, keyof Changes | 'feed' | 'handleChat' | 'results'>;
+type Calls = Omit<PageApi, keyof Changes | 'feed' | 'handleChat' | 'results'> & {
+  /** Only a mounted inbox has this function. */
+  person(): Promise<{ readonly name: string }>;
+};
 
 /** An error that the server reported, or that it cannot be reached. */
 export class PageError extends Error {
@@ -70,6 +71,32 @@ function keepToken(): boolean {
 
 export function tokenHeader(): Record<string, string> {
   return { authorization: `Bearer ${localStorage.getItem(TOKEN_KEY) ?? ''}` };
+}
+
+/** The place of the page's functions. */
+interface Server {
+  readonly locate: (name: string) => string;
+  readonly makeHeaders: () => Record<string, string>;
+  /** The failure of a request that gets no answer of Cadre. */
+  readonly gone: Omit<PageFailure, 'type'>;
+}
+
+let server: Server = {
+  locate: (name) => `/api/${name}`,
+  makeHeaders: tokenHeader,
+  gone: {
+    message: 'The server of the workbench does not answer.',
+    fix: 'Start `cadre dev` or `npx --no-install cadre ui` again, and open the link that it prints.',
+  },
+};
+
+/** Sends all later calls to the page's own address, where the app's login applies. */
+export function callOwnRoute(): void {
+  server = {
+    locate: (name) => `?call=${name}`,
+    makeHeaders: () => ({}),
+    gone: { message: 'The server does not answer, or you are signed out.', fix: 'Reload the page.' },
+  };
 }
 
 export async function call<Name extends keyof Calls>(
@@ -127,24 +154,21 @@ async function* linesOf({ body }: Response): AsyncGenerator<string> {
 }
 
 async function post(name: string, request: unknown = {}, signal?: AbortSignal): Promise<Response> {
-  let response: Response;
+  let failure: PageFailure | undefined;
   try {
-    response = await fetch(`/api/${name}`, {
+    const response = await fetch(server.locate(name), {
       method: 'POST',
-      headers: {
-        'content-type': 'application/json',
-        ...tokenHeader(),
-      },
+      headers: { 'content-type': 'application/json', ...server.makeHeaders() },
       body: JSON.stringify(request),
+      // The page of a login must not count as a success.
+      redirect: 'error',
       ...(signal === undefined ? {} : { signal }),
     });
-  } catch (error) {
+    if (response.ok) return response;
+    failure = ((await response.json()) as { error?: PageFailure }).error;
+  } catch {
     signal?.throwIfAborted();
-    const message = 'The server of the workbench does not answer';
-    const fix = 'Start `cadre dev` or `npx --no-install cadre ui` again, and open the link that it prints.';
-    throw new PageError({ type: 'PageServerGone', message: `${message}: ${String(error)}`, fix });
   }
-  if (response.ok) return response;
-  const { error } = (await response.json()) as { error: PageFailure };
-  throw new PageError(error);
+  // A proxy or the app's own middleware may have answered.
+  throw new PageError(failure?.type === undefined ? { type: 'PageServerGone', ...server.gone } : failure);
 }

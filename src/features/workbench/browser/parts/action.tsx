@@ -13,6 +13,8 @@ interface ActionProps {
   readonly subject?: string;
   readonly kind?: 'primary' | 'danger' | 'quiet';
   readonly disabled?: boolean;
+  /** Id of the element that says what the button does. */
+  readonly describedBy?: string;
   readonly children: ComponentChildren;
 }
 
@@ -20,7 +22,14 @@ interface ActionProps {
  * A button that calls the server, and shows the error if the call fails. It takes no click while it runs, after it has moved
  * under the pointer, or while its form has an unreadable field.
  */
-export function Action({ run, subject, kind, disabled = false, children }: ActionProps): JSX.Element {
+export function Action({
+  run,
+  subject,
+  kind,
+  disabled = false,
+  describedBy,
+  children,
+}: ActionProps): JSX.Element {
   const [busy, setBusy] = useState(false);
   const [hasMoved, setHasMoved] = useState(false);
   const [error, setError] = useState<PageError>();
@@ -49,6 +58,7 @@ export function Action({ run, subject, kind, disabled = false, children }: Actio
         class={kind}
         disabled={busy || disabled}
         aria-busy={busy}
+        aria-describedby={describedBy}
         data-subject={subject}
         onClick={(event) => void press(event, event.currentTarget)}
       >

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import type { InboxItem } from '../../../../client/task/inbox';
 import { call } from '../data/call';
 import { usePolled } from '../data/use-polled';
-import { QuestionCard } from './question-card';
+import { QuestionCards } from './question-cards';
 
 const UNDOS_INTERVAL = 5000;
 
@@ -28,19 +28,5 @@ export function ParkedUndos({ threadKey: key, shown }: ParkedUndosProps): JSX.El
 
 /** The open questions of a turn or a job. */
 export function ThreadQuestions({ questions, onAnswer }: ThreadQuestionsProps): JSX.Element {
-  return (
-    <>
-      {questions.map(
-        (item) =>
-          item.kind !== 'blocksQueue' && (
-            <QuestionCard
-              key={`${item.task} ${item.step} ${item.kind} ${item.since}`}
-              task={item.task}
-              question={item}
-              onAnswer={onAnswer}
-            />
-          ),
-      )}
-    </>
-  );
+  return <QuestionCards cards={questions.map(({ card }) => card)} onAnswer={onAnswer} />;
 }

@@ -25,7 +25,7 @@ import { ForkDialog } from '../parts/fork-dialog';
 import { LogList } from '../parts/log-list';
 import { OverviewPanel } from '../parts/overview-panel';
 import { PlanGraph } from '../parts/plan-graph';
-import { QuestionCard } from '../parts/question-card';
+import { TaskQuestions } from '../parts/task-questions';
 import { ResumeDialog } from '../parts/resume-dialog';
 import { StepPanel } from '../parts/step-panel';
 import { TaskTitle } from '../parts/task-title';
@@ -120,9 +120,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
       {error !== undefined && <Failure failure={error} />}
       {(step !== undefined || !hasPanel) && taskFailure}
       <TaskWarnings state={model.at(shown)} />
-      {questions.map((question) => (
-        <QuestionCard key={`${question.step} ${question.kind}`} task={id} question={question} />
-      ))}
+      <TaskQuestions id={id} state={state} questions={questions} />
       {waits.map(
         ({ message, until }) =>
           message !== undefined && <MessageCard key={message} model={model} name={message} until={until} />,
