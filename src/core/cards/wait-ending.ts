@@ -10,6 +10,8 @@ export interface WaitEnding {
   readonly time: number;
   /** A sentence without its full stop. */
   readonly text: string;
+  /** Present for a completed undo. It ends a wait only if no answer has. */
+  readonly isUndo?: true;
 }
 
 const ANSWER_LENGTH = 200;
@@ -26,7 +28,9 @@ export function readWaitEnding(event: LoggedTaskEvent): WaitEnding | undefined {
     return { step: event.step, time, text: 'The time for an answer has passed' };
   if (type === 'approvalWithdrawn' || type === 'questionWithdrawn')
     return { step: event.step, time, text: 'The task has withdrawn this question' };
-  return type === 'compensated' ? { step: event.step, time, text: 'The call has been undone' } : undefined;
+  return type === 'compensated'
+    ? { step: event.step, time, text: 'The call has been undone', isUndo: true }
+    : undefined;
 }
 
 function formatDecision(
@@ -51,11 +55,15 @@ export function explainClosedWait(
   since?: number,
 ): string {
   const own = endings.filter((ending) => ending.step === step);
-  // The answer to the previous question may have the time of this one's start.
-  const later = own.filter(({ time }) => time >= (since ?? Infinity));
-  const ending = since === undefined ? own.at(-1) : (later.find(({ time }) => time > since) ?? later.at(-1));
+  const ending =
+    since === undefined ? (own.findLast(({ isUndo }) => !isUndo) ?? own.at(-1)) : findFirstAfter(own, since);
   if (asksAgain)
     return `${ending?.text ?? 'The question has changed'}. The step now waits again, so read its new question`;
   if (ending !== undefined) return ending.text;
   return isOpen(state.phase) ? 'The step does not wait for an answer at the moment' : 'The task has ended';
+}
+
+/** The answer to the previous question may have the same time as the start of this one. */
+function findFirstAfter(endings: readonly WaitEnding[], since: number): WaitEnding | undefined {
+  return endings.find(({ time }) => time > since) ?? endings.findLast(({ time }) => time === since);
 }

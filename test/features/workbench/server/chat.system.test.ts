@@ -210,7 +210,9 @@ test('an error of the handler itself reaches the developer', async () => {
     const refuse = page.getByRole('button', { name: 'Refuse', disabled: false });
     const note = page.getByText('the click did not count');
     await approve.nth(2).waitFor();
-    await approve.first().click({ position: { x: 20, y: 10 } });
+    await approve.first().hover({ position: { x: 20, y: 10 } });
+    // Another person answers the first card.
+    await cadre.client.answer((await api.inbox({})).cards[0] as never, 'yes');
     await page.getByRole('article').nth(2).waitFor({ state: 'detached' });
     // A hand shakes between two clicks.
     await approve.first().click({ position: { x: 22, y: 11 } });
@@ -221,10 +223,8 @@ test('an error of the handler itself reaches the developer', async () => {
     await refuse.first().click();
     await page.getByRole('article').nth(1).waitFor({ state: 'detached' });
     await refuse.click();
-    await note.waitFor();
-    await refuse.click();
     await page.getByText('Nothing waits for a person.').waitFor();
-    expect(answer.mock.calls.map(([request]) => request.answer)).toEqual(['yes', 'no', 'no']);
+    expect(answer.mock.calls.map(([request]) => request.answer)).toEqual(['no', 'no']);
   });
 
   test('a start whose response is lost starts one task, also after a restart of the server', async () => {
