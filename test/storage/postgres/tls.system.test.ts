@@ -226,7 +226,7 @@ host all either 127.0.0.1/32 scram-sha-256
     });
   });
 
-  (REMOTE === undefined ? describe.skip : describe)('on another host', () => {
+  (REMOTE !== undefined ? describe : describe.skip)('on another host', () => {
     afterEach(() => jest.restoreAllMocks());
 
     test.each([
