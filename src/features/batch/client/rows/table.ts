@@ -47,6 +47,8 @@ export class Table {
     const named = names.findLastIndex(isFilled) + 1;
     const short: number[] = [];
     const repeated: number[] = [];
+    let rowsBefore = 0;
+    let isAlwaysFilled = true;
     const totals = new Totals(this.columns, this.source.acceptLines ?? []);
     for (const records of [sample, rest]) {
       for await (const record of records) {
@@ -55,7 +57,11 @@ export class Table {
           throw this.tooManyCells(record, names.length);
         if (record.numbers === undefined) this.refuseSpill(record, named);
         this.refuseMerged(record);
-        if (cells.length < named && short.push(line) === 1) this.refuseCutOff(record, named);
+        if (cells.length < named && short.push(line) === 1) this.refuseCutOff(record);
+        // A file can also end right after a separator. That is unusual only if the other rows fill this cell.
+        if (cells[named - 1] === '' && rowsBefore > 1 && isAlwaysFilled) this.refuseCutOff(record);
+        isAlwaysFilled &&= isFilled(cells[named - 1] ?? '');
+        rowsBefore += 1;
         if (named > 1 && names.every((name, index) => name === cells[index]?.trim())) repeated.push(line);
         else {
           totals.add(record);
@@ -88,11 +94,11 @@ export class Table {
   }
 
   /** If all other rows have all cells, a short row at the very end of the file shows an interrupted download. */
-  private refuseCutOff({ line, cells, lacksLineEnd }: TableRecord, named: number): void {
+  private refuseCutOff({ line, lacksLineEnd }: TableRecord): void {
     if (!lacksLineEnd) return;
     throw new CadreError(
       'InputInvalid',
-      `Line ${line} of ${this.source.name} has ${cells.length} of ${named} cells and no line end, so the file may be cut off: copy it again. If the row is complete, add a line end`,
+      `Line ${line} of ${this.source.name} lacks its last cell and a line end, so the file may be cut off: copy it again. If the row is complete, add a line end`,
     );
   }
 
