@@ -2,12 +2,13 @@
 import { hash } from 'node:crypto';
 import { folded } from '../../../core/text/folded';
 import { readDate } from '../../../core/text/typed-date';
-import { readNumber } from '../../../core/text/typed-number';
 import { canonicalJson, isRecord } from '../../../core/values/json';
+import { readCellNumber } from '../core/cell-number';
 import type { TableFormat } from './given-rows';
 
-/** Longer numbers are compared as texts, because they would lose digits. */
-const NUMBER_MAXIMUM_LENGTH = 15;
+/** Codes that look like numbers, but would lose digits as such: `12e3`, or more than 15 digits. */
+const CODE = /^\d+e\d+$|^(?:\D*\d){16}/i;
+const NUMBER_MAXIMUM_LENGTH = 30;
 
 /** Returns one fingerprint per row. */
 export async function fingerprintRows(
@@ -38,7 +39,7 @@ function readFields(row: Record<string, unknown>, format: TableFormat): string[]
 /** Returns the same text for the notations of one number, date or boolean. */
 function readCell(text: string, column: string, { decimals, dateOrders }: TableFormat): string {
   if (/^(true|false)$/i.test(text)) return text.toLowerCase();
-  const number = text.length <= NUMBER_MAXIMUM_LENGTH && !/e/i.test(text) ? readNumber(text) : undefined;
+  const number = text.length <= NUMBER_MAXIMUM_LENGTH && !CODE.test(text) ? readCellNumber(text) : undefined;
   if (number?.kind === 'certain') return String(number.value);
   if (number !== undefined) {
     const decimal = decimals?.[column];
@@ -46,7 +47,7 @@ function readCell(text: string, column: string, { decimals, dateOrders }: TableF
     return String(decimal === number.separator ? number.asDecimals : number.asThousands);
   }
   const date = readDate(text);
-  if (date === undefined) return text.replaceAll('\r\n', '\n').normalize();
+  if (date === undefined) return text.replaceAll(/\s+/g, ' ').normalize();
   if (date.kind === 'certain') return date.value;
   const order = dateOrders?.[column];
   return order === 'dmy' || order === 'mdy' ? date[order] : `${date.dmy} or ${date.mdy}`;

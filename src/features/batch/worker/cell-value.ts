@@ -3,8 +3,9 @@ import { folded } from '../../../core/text/folded';
 import { oneLine } from '../../../core/text/one-line';
 import { readBoolean } from '../../../core/text/typed-boolean';
 import { type DateOrder, readDate } from '../../../core/text/typed-date';
-import { type DecimalSeparator, readNumber } from '../../../core/text/typed-number';
+import type { DecimalSeparator } from '../../../core/text/typed-number';
 import { parseJson } from '../../../util/files/text-file';
+import { readCellNumber } from '../core/cell-number';
 import type { Field } from './task-fields';
 
 /** A column, and how the table writes its values. Undefined if no cell shows it. */
@@ -77,8 +78,7 @@ function expectedOf(field: Field): string {
 }
 
 function numberOf(text: string, column: Column): number | undefined {
-  // Accounting programs write negative numbers as (12.50) or 12.50-.
-  const number = readNumber(text.replace(/^\((.+)\)$|^(.+)-$/, '-$1$2'));
+  const number = readCellNumber(text);
   if (number === undefined) return undefined;
   if (number.kind === 'certain') {
     if (Math.abs(number.value) <= (/e/i.test(text) ? Number.MAX_VALUE : Number.MAX_SAFE_INTEGER))

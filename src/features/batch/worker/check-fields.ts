@@ -30,12 +30,12 @@ export async function checkFields(
 export async function checkRowFields(
   file: string,
   task: Task,
-  { rows, fromTable }: RowSource,
+  { rows, fromTable, warnings }: RowSource,
 ): Promise<readonly string[]> {
   const source = file === '-' ? 'standard input' : basename(file);
   const sample: string[][] = [];
   for await (const row of rows) {
-    if (fromTable) return checkColumns(task, row, source);
+    if (fromTable) return checkColumns(task, row, source, warnings?.());
     if (sample.push(listNames(row)) === ROWS_CHECKED) break;
   }
   if (sample.length > 0) refuseMissingFields(task, source, sample, sample.flat());
@@ -45,14 +45,15 @@ export async function checkRowFields(
 /**
  * Throws InputInvalid if the table of `row` lacks a required column, or has a misspelt one. Returns a warning if the
  * task ignores columns. A worker calls it before each row, because a client does not know the task's fields.
+ * `notes`: the reader's warnings, which may explain missing columns.
  */
-export function checkColumns(task: Task, row: unknown, source: string): string[] {
+export function checkColumns(task: Task, row: unknown, source: string, notes?: readonly string[]): string[] {
   const fields = TaskFields.of(task);
   if (fields.all.length === 0 || fields.isPreprocessed) return [];
   const columns = listNames(row);
   const used = fields.match(columns);
   const filled = [...used.values()].map(({ name }) => name);
-  refuseMissingFields(task, source, [filled], columns);
+  refuseMissingFields(task, source, [filled], columns, notes);
   const unused = columns.filter((column) => !used.has(column) && !isId(column));
   if (fields.isOpen || unused.length === 0) return [];
   const misspelt = findMisspeltName(unused, listUnfilled(fields, filled));
@@ -90,6 +91,7 @@ function refuseMissingFields(
   source: string,
   filled: readonly (readonly string[])[],
   found: readonly string[],
+  notes: readonly string[] = [],
 ): void {
   const fields = TaskFields.of(task);
   const needed = fields.all.filter(({ isRequired }) => isRequired).map(({ name }) => name);
@@ -97,10 +99,8 @@ function refuseMissingFields(
   const missing = needed.filter((name) => !filled.flat().includes(name));
   const has = found.length === 0 ? 'no fields' : `the fields ${[...new Set(found)].join(', ')}`;
   const lacks = missing.length === 0 ? '' : ` (missing: ${missing.join(', ')})`;
-  throw new CadreError(
-    'InputInvalid',
-    `The rows of ${source} have ${has}; the task "${task.name}" needs ${needed.join(', ')}${lacks}`,
-  );
+  const problem = `The rows of ${source} have ${has}; the task "${task.name}" needs ${needed.join(', ')}${lacks}`;
+  throw new CadreError('InputInvalid', [problem, ...notes].join('. '));
 }
 
 function listNames(row: unknown): string[] {

@@ -9,6 +9,7 @@ import {
   checkResultsPath,
   checkWritable,
 } from '../../../../src/features/batch/cli/results-file';
+import { makeWorkbook } from '../client/make-workbook';
 import { TemporaryFolder } from '../../../support/temporary-folder';
 
 const folder = new TemporaryFolder();
@@ -84,6 +85,14 @@ test('a column that fills no field is named, and a misspelt one is refused', asy
   for (const typo of ['Amout', 'Ammount', 'Amuont', 'Amoumt'])
     await expect(check(typo)).rejects.toThrow(`The column "${typo}" of a.csv fills no field`);
   for (const other of ['Amount2', 'Amounts,Amount']) expect(await check(other)).toHaveLength(1);
+});
+
+test('missing columns are explained by the sheets that were not read', async () => {
+  const input = z.object({ text: z.string() });
+  const task = defineTask({ name: 'note', description: 'a note', input, run: () => null });
+  const path = join(folder.path, 'cover.xlsx');
+  writeFileSync(path, makeWorkbook({ Cover: [['Report'], ['May']], Notes: [['text'], ['a']] }));
+  await expect(checkFields(path, task)).rejects.toThrow(/missing: text.*not "Notes"\. --sheet/);
 });
 
 test('a column named by a year keeps its place', async () => {

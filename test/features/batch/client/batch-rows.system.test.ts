@@ -35,6 +35,7 @@ test.each([
   ['tabs', 'id\tname\tnote\n1\tJürgen\ta, b\n2\tZoë\t'],
   ['a byte-order mark', '\uFEFFid,name,note\n1,Jürgen,"a, b"\n2,Zoë,'],
   ['a title and empty rows', 'Customers,,\n,,\nid,name,note\n\n1,Jürgen,"a, b"\n,,\n2,Zoë,\n'],
+  ['a Markdown fence', '```csv\nid,name,note\n1,Jürgen,"a, b"\n2,Zoë,\n```'],
   ['an empty column at the end', 'id,name,note,\n1,Jürgen,"a, b",\n2,Zoë,,\n'],
 ])('a table with %s gives the same rows', async (_what, text) => {
   expect(await rowsOf('rows.csv', text)).toEqual(ROWS);

@@ -53,6 +53,7 @@ export class Table {
     for (const records of [sample, rest]) {
       for await (const record of records) {
         const { line, cells } = record;
+        if (isFence(record)) continue;
         if (cells.length > width || cells.slice(names.length).some(isFilled))
           throw this.tooManyCells(record, names.length);
         if (record.numbers === undefined) this.refuseSpill(record, named);
@@ -161,6 +162,11 @@ export class Table {
       `${lines.length === 1 ? 'Line' : 'Lines'} ${firstFew(lines)} of ${this.source.name}: ${problem}`,
     );
   }
+}
+
+/** Returns true for the end of a Markdown code block, which surrounds a table that was copied from a chat. */
+function isFence({ cells }: TableRecord): boolean {
+  return cells.length === 1 && cells[0]?.trim() === '```';
 }
 
 function observe<Style>(styles: Map<string, Style | 'both'>, column: string, style: Style | undefined): void {

@@ -1,5 +1,6 @@
 /** Finds the lines of a table that add up other lines. A batch would pay such a sum again. */
-import { type DecimalSeparator, readNumber } from '../../../../core/text/typed-number';
+import type { DecimalSeparator } from '../../../../core/text/typed-number';
+import { readCellNumber } from '../../core/cell-number';
 import { type TableRecord, isFilled, isValue } from './table-header';
 
 export interface Total {
@@ -127,11 +128,11 @@ class Sums {
   }
 }
 
-/** Also reads currency signs, and the negative numbers of accounting programs. */
+/** Also reads a number with a currency. */
 function readAmount(cell: string): Amount | undefined {
   if (cell.length > CELL_MAXIMUM_LENGTH || !/\d/.test(cell)) return undefined;
   const text = cell.replace(/\p{Sc}|^[A-Z]{3} | [A-Z]{3}$/u, '').trim();
-  const number = readNumber(text.replace(/^\((.+)\)$|^(.+)-$/, '-$1$2'));
+  const number = readCellNumber(text);
   if (number === undefined) return undefined;
   return DECIMALS.map((decimal) => {
     if (number.kind === 'certain') return number.value;

@@ -44,7 +44,10 @@ async function selectSheet({ name, bytes, warn, sheet: wanted }: Source): Promis
   refuseMisreadCells(name, selected.xml, parts.get('xl/styles.xml') ?? '');
   if (/<(?:\w+:)?mergeCell\s/.test(selected.xml))
     warn(`${name} has merged cells; only the first cell of each has the value`);
-  if (others.length > 0) warn(`Only the first visible sheet of ${name} is read, not ${formatNames(others)}`);
+  if (others.length > 0)
+    warn(
+      `Only the first visible sheet of ${name} is read, not ${formatNames(others)}. --sheet selects another one`,
+    );
   return selected;
 }
 
