@@ -47,6 +47,7 @@ export class Table {
     const named = names.findLastIndex(isFilled) + 1;
     const short: number[] = [];
     const repeated: number[] = [];
+    let cutOff: number | undefined;
     let rowsBefore = 0;
     let isAlwaysFilled = true;
     const totals = new Totals(this.columns, this.source.acceptLines ?? []);
@@ -58,9 +59,10 @@ export class Table {
           throw this.tooManyCells(record, names.length);
         if (record.numbers === undefined) this.refuseSpill(record, named);
         this.refuseMerged(record);
-        if (cells.length < named && short.push(line) === 1) this.refuseCutOff(record);
+        const isOnlyShort = cells.length < named && short.push(line) === 1;
         // A file can also end right after a separator. That is unusual only if the other rows fill this cell.
-        if (cells[named - 1] === '' && rowsBefore > 1 && isAlwaysFilled) this.refuseCutOff(record);
+        const isOnlyEmpty = cells[named - 1] === '' && rowsBefore > 1 && isAlwaysFilled;
+        if (record.lacksLineEnd && (isOnlyShort || isOnlyEmpty)) cutOff = line;
         isAlwaysFilled &&= isFilled(cells[named - 1] ?? '');
         rowsBefore += 1;
         if (named > 1 && names.every((name, index) => name === cells[index]?.trim())) repeated.push(line);
@@ -73,6 +75,7 @@ export class Table {
     this.warn('fewer cells than the header; the missing cells are read as empty', short);
     this.warn('skipped as a repeated header', repeated);
     this.refuseTotals(totals.list());
+    if (cutOff !== undefined) this.refuseCutOff(cutOff);
   }
 
   /** A separator in an unquoted text moves the following cells to the right, into columns without a name. */
@@ -95,8 +98,7 @@ export class Table {
   }
 
   /** If all other rows have all cells, a short row at the very end of the file shows an interrupted download. */
-  private refuseCutOff({ line, lacksLineEnd }: TableRecord): void {
-    if (!lacksLineEnd) return;
+  private refuseCutOff(line: number): never {
     throw new CadreError(
       'InputInvalid',
       `Line ${line} of ${this.source.name} lacks its last cell and a line end, so the file may be cut off: copy it again. If the row is complete, add a line end`,
