@@ -42,6 +42,7 @@ export interface AttemptModelsOptions {
 /** The attempt that makes the calls. */
 export interface ModelAttempt {
   readonly context: AgentContext;
+  readonly stepKey: string;
   kept(): HandedBack;
   readProgress(): ContentProgress;
   end(error: unknown): void;
@@ -106,6 +107,7 @@ function makeModelScope(
         });
       // If a probe hangs, its refusal ends the attempt, which aborts the request.
       const guardedAttempt = {
+        stepKey: attempt.stepKey,
         kept: () => attempt.kept(),
         abort: () => undefined,
         readProgress: () => attempt.readProgress(),

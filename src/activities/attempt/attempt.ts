@@ -5,7 +5,7 @@
  * - `attempt-records.ts` records its calls and effects, and `attempt-context.ts` makes its context.
  * - `hand-back.ts` ends the attempt without using it up, and `attempt-failure.ts` describes a failure.
  */
-import type { Envelope } from '../../core/attempt/envelope';
+import { type Envelope, idempotencyKey } from '../../core/attempt/envelope';
 import type { HandedBack } from '../../core/attempt/handed-back';
 import type { Decision } from '../../core/event-log/decision';
 import { parseRowId } from '../../core/task/rows';
@@ -130,6 +130,10 @@ export class Attempt {
   }
 
   // Models, breakers and throttles reach the parts through the following members.
+
+  get stepKey(): string {
+    return idempotencyKey(this.basis.envelope);
+  }
 
   get calls(): AttemptCalls {
     return this.records.calls;

@@ -56,6 +56,7 @@ export class CallGuard {
     const guard = other === undefined ? guards.own : await find?.(other);
     if (guard === undefined) return run();
     const guarded = {
+      stepKey: attempt.stepKey,
       kept: () => attempt.kept(),
       abort: abort ?? ((reason: Error) => attempt.abort(reason)),
       onStoreWait: (listener: () => void) => attempt.onStoreWait(listener),

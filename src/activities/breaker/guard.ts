@@ -5,6 +5,7 @@ import { failureInfo } from '../../core/errors/failure-info';
 import { CadreError, isCadreError, isHandedBack } from '../../core/errors/failures';
 import type { HandedBack } from '../../core/attempt/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/errors/outcome';
+import type { CallingStep } from './failed-steps';
 import type { Admission, LocalBreaker } from './local-breaker';
 import type { BreakerPolicy } from './policy';
 import { asNonRetryable } from '../agent-error';
@@ -29,6 +30,8 @@ export interface Guard {
 
 /** Attempt that makes the call. */
 export interface GuardedAttempt {
+  /** Identifies the step, over all its attempts. */
+  readonly stepKey: string;
   kept(): HandedBack;
   abort(reason: Error): void;
   onStoreWait?(listener: () => void): () => void;
@@ -59,11 +62,16 @@ export async function runGuarded<Result>(
 ): Promise<Result> {
   const { key, breaker, fails, classify } = guard;
   const over = performance.now() + scope.timeLimit;
-  const admitted = breaker.admit(waited);
+  const step = describeStep(guard, scope, attempt);
+  const hasFailed = attempt.kept().attemptsUsed > 0 || breaker.hasFailed(step.key);
+  const waitsInOutage = hasFailed && step.countsOnce && !fails;
+  // A step that has waited tries again, because no probe tests a closed breaker's provider.
+  const admitted = (waitsInOutage && !waited ? breaker.refuseInOutage() : undefined) ?? breaker.admit(waited);
   const admission = admitted instanceof Promise ? await admitted : admitted;
-  if (admission.kind === 'refused') throw refusalError(key, admission, attempt);
+  if (admission.kind === 'refused')
+    throw refusalError(key, hasFailed ? breaker.putLast(admission) : admission, attempt);
   const left = over - performance.now();
-  const call = new Call(scope, guard, attempt, admission, left);
+  const call = new Call(scope, guard, attempt, admission, step, left);
   // The duration of such a call says nothing about the provider.
   const unwatch = attempt.onStoreWait?.(() => call.end('ignored'));
   try {
@@ -87,13 +95,24 @@ export async function runGuarded<Result>(
       // A failed probe does not use up an attempt. Otherwise a long outage would use up all attempts of the
       // steps that probe.
       const again = await breaker.afterProbe(!hung);
-      if (!fails || again.why !== 'failing') throw refusalError(key, again, attempt, error);
+      if (!fails || again.why !== 'failing') throw refusalError(key, breaker.putLast(again), attempt, error);
+    } else if (outcome === 'failure' && waitsInOutage) {
+      const again = await breaker.afterRetry(admission);
+      if (again !== undefined) throw refusalError(key, again, attempt, error);
     }
     throw outcome === 'final' ? asNonRetryable(error) : error;
   } finally {
     unwatch?.();
     call.stop();
   }
+}
+
+function describeStep({ policy }: Guard, scope: AttemptScope, { stepKey }: GuardedAttempt): CallingStep {
+  return {
+    key: stepKey,
+    countsOnce: policy?.minimumCalls === undefined,
+    retriedAfter: scope.attempt > 1 ? scope.scheduledAt - scope.firstScheduledAt : undefined,
+  };
 }
 
 /**
@@ -122,6 +141,7 @@ class Call {
     private readonly guard: Guard,
     private readonly attempt: GuardedAttempt,
     private readonly admission: Admission & { kind: 'admitted' },
+    private readonly step: CallingStep,
     /** Time limit in ms. */
     limit: number,
   ) {
@@ -160,7 +180,7 @@ class Call {
     const { breaker, policy } = this.guard;
     const hasSlowLimit = (policy?.slowCallDuration ?? policy?.slowCallRate) !== undefined;
     const mayBeSlow = hasSlowLimit || !this.hasContentSince(this.began);
-    breaker.record(this.admission, outcome, error, mayBeSlow);
+    breaker.record(this.admission, outcome, error, mayBeSlow, this.step);
   }
 
   fail(error: unknown, classify: Guard['classify']): KnownOutcome {

@@ -7,6 +7,7 @@
  *    then admitted as a probe, unless the worker already runs `probes` of them.
  * 3. Clocks of workers differ, so messages contain durations instead of times.
  * 4. While the provider limits concurrent calls, each call asks the shared breaker for a slot.
+ * 5. By default, a step counts as one failure per window. Its other failures are reported as retries.
  */
 import {
   type BreakerReason,
@@ -18,12 +19,14 @@ import {
   exceededRate,
   viewOf,
 } from '../../core/breaker/breaker';
+import { chooseOutageWait } from '../../core/breaker/outage';
 import type { RefusalCause } from '../../core/breaker/refusal';
 import type { BreakerReply } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
 import { EMPTY_WINDOW, type Window, currentWindow, sliceOf } from '../../core/breaker/window';
 import type { KnownOutcome } from '../../core/errors/outcome';
 import { omitUndefined } from '../../core/values/omit-undefined';
+import { type CallingStep, FailedSteps } from './failed-steps';
 import { type BreakerDependencies, FleetExchange, type SendReport } from './fleet-exchange';
 import { Unreported } from './unreported';
 
@@ -95,6 +98,11 @@ export class LocalBreaker {
   private underWay = 0;
   /** Number of probes among them. `state` cannot count them, because each answer replaces its permits. */
   private probesUnderWay = 0;
+  private readonly failedSteps: FailedSteps;
+  /** Number of all calls that have counted in a window. */
+  private countedCalls = 0;
+  /** Start of the outage in the last answer of the shared breaker, in which only failed steps wait. */
+  private outageAt: number | undefined;
 
   constructor(
     private readonly settings: BreakerSettings,
@@ -104,6 +112,7 @@ export class LocalBreaker {
     private readonly changed: (view: BreakerView) => void = () => undefined,
   ) {
     this.state = newBreaker(settings);
+    this.failedSteps = new FailedSteps(settings.window);
     this.unreported = new Unreported(settings, dependencies.id, dependencies.now);
     this.exchange = new FleetExchange(this.unreported, tell, dependencies, {
       beforeReport: () => this.settle(),
@@ -182,6 +191,7 @@ export class LocalBreaker {
     outcome: KnownOutcome | 'success',
     error?: string,
     mayBeSlow = true,
+    step?: CallingStep,
   ): void {
     this.underWay -= 1;
     const at = this.dependencies.now();
@@ -197,11 +207,51 @@ export class LocalBreaker {
       const end = outcome === 'success' ? { failed: false, slow: false } : 'ignored';
       this.unreported.endPermit(admission.slot, end);
     }
+    const position = { at, calls: this.countedCalls };
+    const isRetry =
+      failed && step !== undefined && !this.failedSteps.add(step, position, this.state.phase.since);
     if (admission.probe !== undefined) {
       this.probesUnderWay -= 1;
       this.endProbe(admission.probe, counts ? { failed, slow } : 'ignored', at);
-    } else if (counts) this.count(admission.beganAt, at, failed, slow);
+    } else if (isRetry) this.unreported.addFailedRetry();
+    else if (counts) this.count(admission.beganAt, at, failed, slow);
+    if (outcome === 'success' && this.outageAt !== undefined) {
+      this.outageAt = undefined;
+      this.unreported.isUrgent = true;
+    }
     this.exchange.reportUrgent();
+  }
+
+  /** Returns true if a call of the step `key` has failed on this worker. */
+  hasFailed(key: string): boolean {
+    return this.failedSteps.has(key);
+  }
+
+  /** Returns the refusal for a step that has failed, if an outage began before the time `before`. */
+  refuseInOutage(before = Infinity): (Admission & { kind: 'refused' }) | undefined {
+    const { outageAt, exchange, settings } = this;
+    const at = this.dependencies.now();
+    if (outageAt === undefined || outageAt > before || at - exchange.endedAt > ANSWER_AGE_MAXIMUM)
+      return undefined;
+    return this.refuse('open', chooseOutageWait(at - outageAt, settings));
+  }
+
+  /** Returns the refusal for a retry that has failed in an outage, once the shared breaker has received its outcome. */
+  async afterRetry({
+    beganAt,
+  }: Admission & { kind: 'admitted' }): Promise<(Admission & { kind: 'refused' }) | undefined> {
+    await this.exchange.delivered();
+    return this.refuseInOutage(beganAt);
+  }
+
+  /** Extends the wait of a step that has failed beyond the jitter of the other steps, so that one of those probes. */
+  putLast(refusal: Admission & { kind: 'refused' }): Admission & { kind: 'refused' } {
+    if (refusal.why !== 'open' || this.state.phase.kind === 'closed') return refusal;
+    const { retryAfter } = refusal;
+    return {
+      ...refusal,
+      retryAfter: retryAfter + measureJitter(Math.max(retryAfter, this.settings.cooldown)),
+    };
   }
 
   /**
@@ -233,13 +283,12 @@ export class LocalBreaker {
     // A worker that decides alone can double its cooldown many times in a second. The shared breaker may close sooner.
     const isGuess = this.isAlone && why === 'open';
     const wait = isGuess ? Math.min(wanted, 2 * this.settings.cooldown) : wanted;
-    const jitter = Math.min(JITTER_MAXIMUM, Math.max(JITTER_MINIMUM, JITTER * wait));
     const { phase } = this.state;
     const because = phase.kind === 'open' || phase.kind === 'halfOpen' ? { because: phase.why } : {};
     return {
       kind: 'refused',
       why,
-      retryAfter: wait + jitter * this.dependencies.random(),
+      retryAfter: wait + measureJitter(wait) * this.dependencies.random(),
       ...(why === 'paced' ? {} : because),
     };
   }
@@ -277,6 +326,7 @@ export class LocalBreaker {
   private count(beganAt: number, at: number, failed: boolean, slow: boolean): void {
     const { phase } = this.state;
     if (phase.kind !== 'closed' || beganAt < phase.since) return;
+    this.countedCalls += 1;
     if (!failed && !slow && phase.window.failures === 0 && phase.window.slow === 0) {
       return this.countSuccess(beganAt, at);
     }
@@ -346,6 +396,7 @@ export class LocalBreaker {
     this.limited = view.limited === true || this.unreported.turnedAway;
     this.suspected = false;
     const at = this.dependencies.now();
+    this.outageAt = view.outageFor === undefined ? undefined : at - view.outageFor;
     const { phase, pacedUntil: _before, ...state } = this.state;
     // The answer does not include a pause that began while the report was under way.
     const pacedUntil = Math.max(at + view.pacedFor, this.unreported.pausedUntil ?? at);
@@ -397,6 +448,11 @@ export class LocalBreaker {
       else tell(this.admitted(now));
     }
   }
+}
+
+/** Returns the longest random extension of a wait, in ms. */
+function measureJitter(wait: number): number {
+  return Math.min(JITTER_MAXIMUM, Math.max(JITTER_MINIMUM, JITTER * wait));
 }
 
 /** Returns the phase that the shared breaker reported, starting now. */

@@ -34,7 +34,7 @@ export interface BreakerPolicy {
   window?: { calls: number } | { seconds: number };
   /**
    * Minimum number of calls in the window before the breaker can open. Default 10, or `window.calls` if that
-   * is smaller; 1 to 1,000,000.
+   * is smaller; 1 to 1,000,000. Unless you set this, a step that fails repeatedly counts only once per window.
    */
   minimumCalls?: number;
   /**

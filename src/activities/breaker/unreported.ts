@@ -43,6 +43,8 @@ export class Unreported {
   /** Smallest number of other calls that were under way when the provider rejected one as too many. */
   private limit: BreakerReport['turnedAway'];
   private refused = 0;
+  /** They are not sent again after an unanswered report, because the next retry follows soon. */
+  private failedRetries = 0;
   /** Number of reports so far. */
   private turn = 0;
   /** Unanswered reports, oldest first. */
@@ -70,6 +72,11 @@ export class Unreported {
 
   addCalls(calls: CallGroup): void {
     this.calls = addCalls(this.calls, calls, this.settings.window, this.now());
+  }
+
+  addFailedRetry(): void {
+    this.failedRetries += 1;
+    this.isUrgent = true;
   }
 
   addError(message: string): void {
@@ -108,6 +115,7 @@ export class Unreported {
     const report = this.report(wanted);
     this.calls = EMPTY_WINDOW;
     this.refused = 0;
+    this.failedRetries = 0;
     this.ended = [];
     this.pause = undefined;
     this.limit = undefined;
@@ -145,7 +153,7 @@ export class Unreported {
     return {
       settings,
       calls: [...lost.map(({ calls }) => calls), current(this.calls)].flatMap((calls) => agesOf(calls, at)),
-      ...omitUndefined({ error }),
+      ...omitUndefined({ error, failedRetries: this.failedRetries || undefined }),
       probes: ended,
       holds: { worker, turn, permits: [...permits] },
       ...(pause === undefined ? {} : { pacedFor: Math.max(0, pause - at) }),

@@ -16,6 +16,7 @@
  * 3. A call is not counted if it started before the breaker last closed, or ends while the breaker is not
  *    closed.
  * 4. Only the event `released` ends the isolation of a breaker.
+ * 5. Failed retries that workers report separately never open the breaker. See `outage.ts`.
  *
  * The behaviour follows resilience4j, with two differences: the permit of a probe that never reports is
  * granted again, and the cooldown grows.
@@ -24,6 +25,7 @@ import { assertNever, isRecord } from '../values/json';
 import { BREAKER_DEFAULTS, type BreakerSettings, settingsProblems } from './settings';
 import { type CountedReports, withCounted } from './counted';
 import { type Limit, type Permit, currentLimit, pauseOf, queued, slotEnded, turnedAway } from './limit';
+import { type FailedRetries, addFailedRetries, measureOutage, showsRecovery } from './outage';
 import { type CallGroup, EMPTY_WINDOW, NO_CALLS, type Tally, type Window, addCalls, plus } from './window';
 import { omitUndefined } from '../values/omit-undefined';
 
@@ -63,6 +65,8 @@ export interface BreakerState {
    * The number of concurrent calls that the provider accepts. Absent unless it has recently rejected calls.
    */
   readonly limit?: Limit;
+  /** @internal Absent unless retries have failed since the last successful call. */
+  readonly retries?: FailedRetries;
   /** Number of times that failures opened the breaker, including failed probes. */
   readonly opened: number;
   /** Number of refused calls. */
@@ -88,6 +92,8 @@ export type BreakerEvent =
       readonly calls: CallGroup;
       readonly error?: string;
     }
+  /** Steps that already count in the window have failed again. */
+  | { readonly type: 'retriesFailed'; readonly at: number; readonly count: number }
   | { readonly type: 'paced'; readonly at: number; readonly until: number }
   /**
    * The provider rejected a call without a time to wait. `beside`: number of the worker's other calls that
@@ -158,11 +164,13 @@ export function evolveBreaker(state: BreakerState, event: BreakerEvent): Breaker
     case 'configured':
       return configured(state, event.settings);
     case 'callsEnded':
-      return callsEnded(state, event);
+      return callsEnded(withoutRecovered(state, event.calls), event);
+    case 'retriesFailed':
+      return retriesFailed(state, event);
     case 'paced':
       return { ...state, pacedUntil: Math.max(event.until, state.pacedUntil ?? event.until) };
     case 'turnedAway':
-      return limited(state, event);
+      return withLimit(state, event);
     case 'probesAsked':
       return probesAsked(withoutLatePermits(state, event.at), event);
     case 'permitsHeld':
@@ -188,8 +196,8 @@ export function evolveBreaker(state: BreakerState, event: BreakerEvent): Breaker
   }
 }
 
-/** Closes the breaker and discards its last error. */
-function closed({ lastError: _over, ...state }: BreakerState, at: number): BreakerState {
+/** Closes the breaker and discards its last error and its failed retries. */
+function closed({ lastError: _over, retries: _retries, ...state }: BreakerState, at: number): BreakerState {
   return { ...state, phase: closedAt(at) };
 }
 
@@ -230,6 +238,17 @@ function callsEnded(state: BreakerState, event: BreakerEvent & { type: 'callsEnd
   return opened({ ...next, opened: next.opened + 1 }, event, 0, { by, calls: count, failures, slow });
 }
 
+function withoutRecovered(state: BreakerState, calls: CallGroup): BreakerState {
+  const { retries, ...recovered } = state;
+  return retries !== undefined && showsRecovery(retries, calls) ? recovered : state;
+}
+
+function retriesFailed(state: BreakerState, event: BreakerEvent & { type: 'retriesFailed' }): BreakerState {
+  const { phase, retries, settings } = state;
+  if (phase.kind !== 'closed') return state;
+  return { ...state, retries: addFailedRetries(retries, event, phase.window, settings) };
+}
+
 /** Returns which rate has reached its threshold, or undefined if neither has. */
 export function exceededRate(tally: Tally, settings: BreakerSettings): 'failures' | 'slowCalls' | undefined {
   // Divide instead of multiplying. 0.1 * 30 is slightly more than 3, so 3 of 30 calls would not reach a rate
@@ -267,7 +286,7 @@ function withoutLatePermits(state: BreakerState, at: number): BreakerState {
   return permits.length === phase.permits.length ? state : { ...state, phase: { ...phase, permits } };
 }
 
-function limited(state: BreakerState, { at, beside }: BreakerEvent & { type: 'turnedAway' }): BreakerState {
+function withLimit(state: BreakerState, { at, beside }: BreakerEvent & { type: 'turnedAway' }): BreakerState {
   const limit = turnedAway(currentLimit(state.limit, at), at, beside);
   const pause = pauseOf(limit);
   const next = { ...state, limit };
@@ -385,6 +404,8 @@ export interface BreakerView {
   readonly pacedFor: number;
   /** Present if each call needs a permit, because the provider accepts only a few calls at once. */
   readonly limited?: true;
+  /** @internal Present while a closed breaker lets failed steps wait: the duration of that outage so far, in ms. */
+  readonly outageFor?: number;
   /** Why the breaker is not closed. Absent if it is closed. */
   readonly why?: BreakerReason;
 }
@@ -400,8 +421,10 @@ export function viewOf(state: BreakerState, at: number): BreakerView {
   const { phase, settings, pacedUntil = at } = withoutLatePermits(state, at);
   const view = { kind: phase.kind, retryAfter: 0, pacedFor: Math.max(0, pacedUntil - at) };
   switch (phase.kind) {
-    case 'closed':
-      return currentLimit(state.limit, at) === undefined ? view : { ...view, limited: true };
+    case 'closed': {
+      const limited = currentLimit(state.limit, at) === undefined ? undefined : (true as const);
+      return { ...view, ...omitUndefined({ limited, outageFor: measureOutage(state.retries, at) }) };
+    }
     case 'open':
       return { ...view, retryAfter: Math.max(0, phase.until - at), why: phase.why };
     case 'halfOpen': {

@@ -4,6 +4,7 @@ import { WEB_UI_END, escaped, utc } from '../text/details-text';
 import { oneLine } from '../text/one-line';
 import { type BreakerReason, type BreakerState, viewOf } from './breaker';
 import { currentLimit } from './limit';
+import { measureOutage } from './outage';
 import { currentWindow } from './window';
 
 /** Display names of a breaker's states. */
@@ -18,16 +19,18 @@ export const BREAKER_WORDS = {
  * Returns a short reason why the breaker is not closed. For a closed breaker, returns the calls in its
  * window.
  */
-export function formatWhy({ phase, settings, limit, lastError }: BreakerState, at: number): string {
+export function formatWhy({ phase, settings, limit, lastError, retries }: BreakerState, at: number): string {
   switch (phase.kind) {
     case 'closed': {
       const { calls, failures, slow } = currentWindow(phase.window, settings.window, at);
       const limited = currentLimit(limit, at);
       const atOnce =
         limited === undefined ? '' : `; the provider takes ${countOf(limited.calls, 'call')} at once`;
+      const outage =
+        measureOutage(retries, at) === undefined ? '' : '; open only for steps that keep failing';
       return calls === 0
-        ? `no calls in its window${atOnce}`
-        : `${failures} of ${countOf(calls, 'call')} failed, ${slow} slow${atOnce}`;
+        ? `no calls in its window${atOnce}${outage}`
+        : `${failures} of ${countOf(calls, 'call')} failed, ${slow} slow${atOnce}${outage}`;
     }
     case 'open':
     case 'halfOpen': {

@@ -41,6 +41,8 @@ export interface BreakerReport {
   readonly settings: BreakerSettings;
   /** Groups of calls, oldest first. */
   readonly calls: readonly ReportedCalls[];
+  /** @internal Number of failed calls that are not in `calls`, because their steps already count in the window. */
+  readonly failedRetries?: number;
   /** Error message of the last failed call. */
   readonly error?: string;
   /** Ended probes of this worker. */
@@ -102,6 +104,7 @@ export function reportedError(message: string): string {
 export function readReport(candidate: unknown): BreakerReport {
   if (!isRecord(candidate)) throw inputInvalid('a report', 'an object', candidate);
   const { settings, calls, error, probes, pacedFor, refused, wanted, holds, repeats, turnedAway } = candidate;
+  const { failedRetries } = candidate;
   checkSettings(settings);
   if (!isListOf(calls, GROUPS_MAXIMUM, isReportedCalls)) {
     throw inputInvalid(
@@ -121,6 +124,8 @@ export function readReport(candidate: unknown): BreakerReport {
   if (holds !== undefined && !isHolding(holds)) {
     throw inputInvalid('`holds`', '{ worker, turn, permits }', holds);
   }
+  if (failedRetries !== undefined && !isCount(failedRetries))
+    throw inputInvalid('`failedRetries`', 'a whole number', failedRetries);
   if (!isCount(refused)) throw inputInvalid('`refused`', 'a whole number', refused);
   if (!isCount(wanted)) throw inputInvalid('`wanted`', 'a whole number', wanted);
   if (repeats !== undefined && !isListOf(repeats, GROUPS_MAXIMUM, isRepeated)) {
@@ -134,7 +139,7 @@ export function readReport(candidate: unknown): BreakerReport {
     wanted,
     ...omitUndefined({ holds }),
     ...(error === undefined ? {} : { error: reportedError(error) }),
-    ...omitUndefined({ pacedFor, turnedAway, repeats }),
+    ...omitUndefined({ pacedFor, turnedAway, repeats, failedRetries }),
   };
 }
 
@@ -267,6 +272,7 @@ export function reportEvents(
     const group = { calls, failures, slow, beganAt: at - began, endedAt: at - ended };
     events.push({ type: 'callsEnded', at, random, calls: group, ...(failures > 0 ? error : {}) });
   }
+  if (report.failedRetries) events.push({ type: 'retriesFailed', at, count: report.failedRetries });
   if (report.pacedFor !== undefined) events.push({ type: 'paced', at, until: at + report.pacedFor });
   if (report.turnedAway !== undefined) events.push({ type: 'turnedAway', at, ...report.turnedAway });
   if (fresh.refused > 0) events.push({ type: 'callsRefused', count: fresh.refused });

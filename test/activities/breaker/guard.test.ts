@@ -7,7 +7,7 @@ import { BREAKER_DEFAULTS } from '../../../src/core/breaker/settings';
 import type { BreakerReply, BreakerReport } from '../../../src/core/breaker/report';
 import { type AttemptScope, makeActivityScope } from '../../../src/activities/attempt/scope';
 
-const attempt = { kept: () => ({ attemptsUsed: 0 }), abort: () => undefined };
+const attempt = { stepKey: 'task/step/act', kept: () => ({ attemptsUsed: 0 }), abort: () => undefined };
 
 test('an agent does not start if its activity was cancelled while it asked the breaker, and the permit is released', async () => {
   const reports: BreakerReport[] = [];
@@ -49,6 +49,8 @@ describe('a call of six minutes', () => {
     const reports: string[] = [];
     const breaker = {
       maxProbeTime: BREAKER_DEFAULTS.maxProbeTime,
+      hasFailed: () => false,
+      putLast: (refusal: unknown) => refusal,
       admit: () => ({ kind: 'admitted', probe: more.probe }),
       record: (_admission: unknown, outcome: string, _error: unknown, mayBeSlow: boolean) =>
         reports.push(mayBeSlow ? `${outcome}, timed` : outcome),
