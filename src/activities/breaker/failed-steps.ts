@@ -5,7 +5,7 @@ import type { BreakerSettings } from '../../core/breaker/settings';
 export interface CallingStep {
   /** The same for all attempts of the step. */
   readonly key: string;
-  /** False if the user has set `minimumCalls`, which then includes retries. */
+  /** False if each of its retries counts. */
   readonly countsOnce: boolean;
   /** Present in a retry by the server: the time in ms since the first attempt, which another worker may have made. */
   readonly retriedAfter?: number | undefined;

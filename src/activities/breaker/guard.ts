@@ -7,7 +7,7 @@ import type { HandedBack } from '../../core/attempt/handed-back';
 import { type KnownOutcome, type Outcome, outcomeOf } from '../../core/errors/outcome';
 import type { CallingStep } from './failed-steps';
 import type { Admission, LocalBreaker } from './local-breaker';
-import type { BreakerPolicy } from './policy';
+import { type BreakerPolicy, countsRetries } from './policy';
 import { asNonRetryable } from '../agent-error';
 import type { AttemptScope } from '../attempt/scope';
 import { LATE, TIMER_MAXIMUM, within } from '../../util/waiting';
@@ -67,9 +67,9 @@ export async function runGuarded<Result>(
   const waitsInOutage = hasFailed && step.countsOnce && !fails;
   // A step that has waited tries again, because no probe tests a closed breaker's provider.
   const admitted = (waitsInOutage && !waited ? breaker.refuseInOutage() : undefined) ?? breaker.admit(waited);
-  const admission = admitted instanceof Promise ? await admitted : admitted;
-  if (admission.kind === 'refused')
-    throw refusalError(key, hasFailed ? breaker.putLast(admission) : admission, attempt);
+  const answer = admitted instanceof Promise ? await admitted : admitted;
+  const admission = hasFailed && answer.kind === 'refused' ? breaker.putLast(answer) : answer;
+  if (admission.kind === 'refused') throw refusalError(key, admission, attempt);
   const left = over - performance.now();
   const call = new Call(scope, guard, attempt, admission, step, left);
   // The duration of such a call says nothing about the provider.
@@ -110,7 +110,7 @@ export async function runGuarded<Result>(
 function describeStep({ policy }: Guard, scope: AttemptScope, { stepKey }: GuardedAttempt): CallingStep {
   return {
     key: stepKey,
-    countsOnce: policy?.minimumCalls === undefined,
+    countsOnce: !countsRetries(policy),
     retriedAfter: scope.attempt > 1 ? scope.scheduledAt - scope.firstScheduledAt : undefined,
   };
 }

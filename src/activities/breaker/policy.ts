@@ -34,7 +34,7 @@ export interface BreakerPolicy {
   window?: { calls: number } | { seconds: number };
   /**
    * Minimum number of calls in the window before the breaker can open. Default 10, or `window.calls` if that
-   * is smaller; 1 to 1,000,000. Unless you set this, a step that fails repeatedly counts only once per window.
+   * is smaller; 1 to 1,000,000. Unless you set this or such a window, a failing step counts only once per window.
    */
   minimumCalls?: number;
   /**
@@ -94,6 +94,12 @@ export function resolveBreaker(
     throw invalid(agent, 'breaker.classify', 'a function', classify);
   }
   return { breaker: { key, onOpen: onOpenOf(agent, onOpen) }, settings: settingsOf(agent, breaker) };
+}
+
+/** Returns true if each failed retry counts, because the user has chosen the number of calls that opens the breaker. */
+export function countsRetries({ minimumCalls, window }: BreakerPolicy = {}): boolean {
+  const isSmall = window !== undefined && 'calls' in window && window.calls < BREAKER_DEFAULTS.minimumCalls;
+  return minimumCalls !== undefined || isSmall;
 }
 
 const FIELDS = [...Object.keys(BREAKER_DEFAULTS), 'key', 'classify'];

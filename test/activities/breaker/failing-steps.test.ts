@@ -171,12 +171,15 @@ test("steps with `onOpen: 'fail'` do not wait in an outage", async () => {
   expect(steps.filter(({ state, refusals }) => state !== 'failed' || refusals > 0)).toEqual([]);
 });
 
-test('the retries of one step count if the user sets `minimumCalls`', async () => {
-  const fleet = new Fleet(1, { minimumCalls: 2 });
-  fleet.start(1, () => true);
-  await pass(2 * SECOND);
-  expect(fleet.shared.phase).toMatchObject({ kind: 'open', why: { calls: 2, failures: 2 } });
-});
+test.each([{ minimumCalls: 2 }, { window: { calls: 2 } }])(
+  'the retries of one step count with %j',
+  async (policy) => {
+    const fleet = new Fleet(1, policy);
+    fleet.start(1, () => true);
+    await pass(2 * SECOND);
+    expect(fleet.shared.phase).toMatchObject({ kind: 'open', why: { calls: 2, failures: 2 } });
+  },
+);
 
 test('a reset ends an outage', async () => {
   const fleet = new Fleet(1);

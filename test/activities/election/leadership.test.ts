@@ -290,7 +290,7 @@ describe("a leader's agent with a fallback", () => {
           ? {
               key: 'a model',
               fails: false,
-              breaker: { admit: () => ({ kind: 'refused', why, retryAfter: 9 }) },
+              breaker: { hasFailed: () => false, admit: () => ({ kind: 'refused', why, retryAfter: 9 }) },
             }
           : undefined,
     }) as never;
