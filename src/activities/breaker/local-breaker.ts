@@ -19,7 +19,7 @@ import {
   exceededRate,
   viewOf,
 } from '../../core/breaker/breaker';
-import { chooseOutageWait } from '../../core/breaker/outage';
+import { chooseOutageWait, measureOutage } from '../../core/breaker/outage';
 import type { RefusalCause } from '../../core/breaker/refusal';
 import type { BreakerReply } from '../../core/breaker/report';
 import type { BreakerSettings } from '../../core/breaker/settings';
@@ -213,7 +213,7 @@ export class LocalBreaker {
     if (admission.probe !== undefined) {
       this.probesUnderWay -= 1;
       this.endProbe(admission.probe, counts ? { failed, slow } : 'ignored', at);
-    } else if (isRetry) this.unreported.addFailedRetry();
+    } else if (isRetry) this.countRetry(at);
     else if (counts) this.count(admission.beganAt, at, failed, slow);
     if (outcome === 'success' && this.outageAt !== undefined) {
       this.outageAt = undefined;
@@ -229,10 +229,11 @@ export class LocalBreaker {
 
   /** Returns the refusal for a step that has failed, if an outage began before the time `before`. */
   refuseInOutage(before = Infinity): (Admission & { kind: 'refused' }) | undefined {
-    const { outageAt, exchange, settings } = this;
+    const { exchange, settings } = this;
     const at = this.dependencies.now();
-    if (outageAt === undefined || outageAt > before || at - exchange.endedAt > ANSWER_AGE_MAXIMUM)
-      return undefined;
+    const reported = at - exchange.endedAt > ANSWER_AGE_MAXIMUM ? undefined : this.outageAt;
+    const outageAt = reported ?? (this.isAlone ? this.findOwnOutage(at) : undefined);
+    if (outageAt === undefined || outageAt > before) return undefined;
     return this.refuse('open', chooseOutageWait(at - outageAt, settings));
   }
 
@@ -338,6 +339,19 @@ export class LocalBreaker {
     this.unconfirmed = this.state.phase.kind === 'open';
     // A successful call can open the breaker, too, if it completes `minimumCalls`.
     if (failed || slow || this.unconfirmed) this.unreported.isUrgent = true;
+  }
+
+  private countRetry(at: number): void {
+    this.settle();
+    this.state = evolveBreaker(this.state, { type: 'retriesFailed', at, count: 1 });
+    this.unreported.addFailedRetry();
+  }
+
+  /** Returns the start of the outage that this worker's calls show. */
+  private findOwnOutage(at: number): number | undefined {
+    this.settle();
+    const { retries } = this.state;
+    return measureOutage(retries, at) === undefined ? undefined : retries?.outageAt;
   }
 
   /**

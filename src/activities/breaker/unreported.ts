@@ -19,6 +19,7 @@ interface Counts {
   readonly turn: number;
   readonly calls: Window;
   readonly refused: number;
+  readonly failedRetries: number;
 }
 
 /** Parts of a report that are put back if there is no answer. */
@@ -43,7 +44,6 @@ export class Unreported {
   /** Smallest number of other calls that were under way when the provider rejected one as too many. */
   private limit: BreakerReport['turnedAway'];
   private refused = 0;
-  /** They are not sent again after an unanswered report, because the next retry follows soon. */
   private failedRetries = 0;
   /** Number of reports so far. */
   private turn = 0;
@@ -111,7 +111,7 @@ export class Unreported {
   /** Returns the next report. In it, `wanted` calls ask for admission. */
   take(wanted: number): { readonly report: BreakerReport; readonly taken: Taken } {
     this.turn += 1;
-    const { turn, calls, refused, ended, pause: pausedUntil, limit: turnedAway } = this;
+    const { turn, calls, refused, failedRetries, ended, pause: pausedUntil, limit: turnedAway } = this;
     const report = this.report(wanted);
     this.calls = EMPTY_WINDOW;
     this.refused = 0;
@@ -120,7 +120,7 @@ export class Unreported {
     this.pause = undefined;
     this.limit = undefined;
     this.isUrgent = false;
-    return { report, taken: { turn, calls, refused, ended, pausedUntil, turnedAway } };
+    return { report, taken: { turn, calls, refused, failedRetries, ended, pausedUntil, turnedAway } };
   }
 
   /**
@@ -132,8 +132,8 @@ export class Unreported {
   }
 
   /** Called when a report got no answer. */
-  putBack({ turn, calls, refused, ended, pausedUntil, turnedAway }: Taken): void {
-    this.lost = this.withLost({ turn, calls, refused });
+  putBack({ turn, calls, refused, failedRetries, ended, pausedUntil, turnedAway }: Taken): void {
+    this.lost = this.withLost({ turn, calls, refused, failedRetries });
     this.ended.unshift(...ended);
     if (pausedUntil !== undefined) this.pause = Math.max(pausedUntil, this.pause ?? 0);
     this.limit ??= turnedAway;
@@ -145,15 +145,17 @@ export class Unreported {
     const { settings, error, ended, limit: turnedAway, pause, permits, turn, worker } = this;
     const current = (calls: Window): Window => currentWindow(calls, settings.window, at);
     const lost = this.lost.map((one) => ({ ...one, calls: current(one.calls) }));
-    const repeats = lost.map(({ turn: of, calls, refused }) => ({
+    const repeats = lost.map(({ turn: of, calls, refused, failedRetries }) => ({
       turn: of,
       groups: calls.groups.length,
       refused,
+      ...(failedRetries > 0 && { failedRetries }),
     }));
+    const failedRetries = lost.reduce((sum, one) => sum + one.failedRetries, this.failedRetries);
     return {
       settings,
       calls: [...lost.map(({ calls }) => calls), current(this.calls)].flatMap((calls) => agesOf(calls, at)),
-      ...omitUndefined({ error, failedRetries: this.failedRetries || undefined }),
+      ...omitUndefined({ error, failedRetries: failedRetries || undefined }),
       probes: ended,
       holds: { worker, turn, permits: [...permits] },
       ...(pause === undefined ? {} : { pacedFor: Math.max(0, pause - at) }),
@@ -166,12 +168,13 @@ export class Unreported {
 
   /** Returns the unanswered reports, including `report`. Merges the two oldest if there are too many. */
   private withLost(report: Counts): readonly Counts[] {
-    if (report.calls.calls === 0 && report.refused === 0) return this.lost;
+    if (report.calls.calls === 0 && report.refused === 0 && report.failedRetries === 0) return this.lost;
     const all = [...this.lost, report];
     const [first, second, ...rest] = all;
     if (first === undefined || second === undefined || all.length <= LOST_MAXIMUM) return all;
     const calls = this.joined(first.calls, second.calls);
-    return [{ ...second, calls, refused: first.refused + second.refused }, ...rest];
+    const failedRetries = first.failedRetries + second.failedRetries;
+    return [{ ...second, calls, refused: first.refused + second.refused, failedRetries }, ...rest];
   }
 
   private joined(before: Window, after: Window): Window {

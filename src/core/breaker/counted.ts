@@ -11,12 +11,15 @@ export interface Repeated {
   readonly turn: number;
   readonly groups: number;
   readonly refused: number;
+  /** @internal Default 0. */
+  readonly failedRetries?: number;
 }
 
 /** The counted parts of a report. `repeats`: the repeated reports that `calls` and `refused` begin with. */
 interface Countable<Calls> {
   readonly calls: readonly Calls[];
   readonly refused: number;
+  readonly failedRetries?: number;
   readonly holds?: { readonly worker: string; readonly turn: number };
   readonly repeats?: readonly Repeated[];
 }
@@ -47,6 +50,17 @@ export function uncounted<Calls>(
     first += part.groups;
   }
   return { calls: fresh, refused: total };
+}
+
+/** Returns the number of failed retries in `report` that no earlier report has counted. */
+export function countNewRetries(
+  { failedRetries = 0, holds, repeats = [] }: Countable<unknown>,
+  counted: CountedReports = [],
+): number {
+  const turns = counted.find(({ worker }) => worker === holds?.worker)?.turns ?? [];
+  if (holds !== undefined && turns.includes(holds.turn)) return 0;
+  const known = repeats.filter(({ turn }) => turns.includes(turn));
+  return known.reduce((rest, part) => rest - (part.failedRetries ?? 0), failedRetries);
 }
 
 /** Returns `counted` with these reports of `worker` added. */

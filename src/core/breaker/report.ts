@@ -12,7 +12,7 @@ import {
   evolveBreaker,
   viewOf,
 } from './breaker';
-import { type Repeated, uncounted } from './counted';
+import { type Repeated, countNewRetries, uncounted } from './counted';
 import { BREAKER_WORDS } from './details';
 import { waitsOf } from './limit';
 import { type BreakerSettings, settingsProblems } from './settings';
@@ -59,7 +59,7 @@ export interface BreakerReport {
   /** Number of calls that wait for a permit. */
   readonly wanted: number;
   /**
-   * Repeated reports that were not answered, oldest first. `calls` and `refused` begin with their contents.
+   * Repeated reports that were not answered, oldest first. `calls`, `refused` and `failedRetries` include their contents.
    */
   readonly repeats?: readonly Repeated[];
 }
@@ -215,7 +215,13 @@ function isProbe(value: unknown): value is BreakerReport['probes'][number] {
 }
 
 function isRepeated(value: unknown): value is Repeated {
-  return isRecord(value) && isCount(value['turn']) && isCount(value['groups']) && isCount(value['refused']);
+  return (
+    isRecord(value) &&
+    isCount(value['turn']) &&
+    isCount(value['groups']) &&
+    isCount(value['refused']) &&
+    isCount(value['failedRetries'] ?? 0)
+  );
 }
 
 function isHolding(value: unknown): value is NonNullable<BreakerReport['holds']> {
@@ -264,7 +270,7 @@ export function reportEvents(
   const { holds } = report;
   if (holds !== undefined) events.push({ type: 'permitsHeld', ...holds });
   const fresh = uncounted(report, counted);
-  if (holds !== undefined && (report.calls.length > 0 || report.refused > 0)) {
+  if (holds !== undefined && (report.calls.length > 0 || report.refused > 0 || report.failedRetries)) {
     const turns = [...(report.repeats ?? []).map(({ turn }) => turn), holds.turn];
     events.push({ type: 'reportCounted', worker: holds.worker, turns });
   }
@@ -272,7 +278,8 @@ export function reportEvents(
     const group = { calls, failures, slow, beganAt: at - began, endedAt: at - ended };
     events.push({ type: 'callsEnded', at, random, calls: group, ...(failures > 0 ? error : {}) });
   }
-  if (report.failedRetries) events.push({ type: 'retriesFailed', at, count: report.failedRetries });
+  const count = countNewRetries(report, counted);
+  if (count > 0) events.push({ type: 'retriesFailed', at, count });
   if (report.pacedFor !== undefined) events.push({ type: 'paced', at, until: at + report.pacedFor });
   if (report.turnedAway !== undefined) events.push({ type: 'turnedAway', at, ...report.turnedAway });
   if (fresh.refused > 0) events.push({ type: 'callsRefused', count: fresh.refused });

@@ -38,6 +38,8 @@ interface StepRun {
 
 class Fleet {
   shared: BreakerState;
+  /** The messages to and from the shared breaker that get lost. */
+  loses: 'nothing' | 'reports' | 'replies' = 'nothing';
   private readonly guards: Guard[];
   private steps = 0;
 
@@ -45,7 +47,12 @@ class Fleet {
     const settings = resolveBreaker('reader', { breaker: policy })?.settings ?? BREAKER_DEFAULTS;
     this.shared = newBreaker(settings);
     this.guards = Array.from({ length: workers }, (_, index) => {
-      const dependencies = { id: `w${index}`, now: Date.now, random: () => 0.5, later: () => undefined };
+      const dependencies = {
+        id: `w${index}`,
+        now: Date.now,
+        random: () => 0.5,
+        later: (work: () => void, wait: number) => void setTimeout(work, wait),
+      };
       const breaker = new LocalBreaker(settings, (report) => this.receive(report), dependencies);
       return { key: 'model', breaker, fails: false, classify: undefined, policy, ...more };
     });
@@ -62,8 +69,10 @@ class Fleet {
 
   private async receive(report: BreakerReport): Promise<BreakerReply> {
     await sleep(5);
+    if (this.loses === 'reports') throw new Error('No answer');
     const before = this.shared;
     this.shared = foldBreaker(before, reportEvents(readReport(report), before, Date.now(), 0));
+    if (this.loses === 'replies') throw new Error('No answer');
     return replyTo(before, this.shared, Date.now(), report.wanted);
   }
 
@@ -151,6 +160,28 @@ describe.each([1, 2, 5])('with %i workers', (workers) => {
     expect(listStates(healthy)).toEqual(['completed']);
     expect(fleet.shared.opened).toBe(1);
   });
+});
+
+test.each([
+  [2, 5 * SECOND],
+  [1, 20 * MINUTE],
+])('three steps on %i workers survive an outage if reports get lost for %i ms', async (workers, silence) => {
+  const fleet = new Fleet(workers);
+  fleet.loses = 'reports';
+  const end = Date.now() + 10 * MINUTE;
+  const steps = fleet.start(3, () => Date.now() < end);
+  await pass(silence);
+  fleet.loses = 'nothing';
+  await pass(20 * MINUTE);
+  expect(listStates(steps)).toEqual(['completed']);
+});
+
+test('a retry counts once if its report is sent again', async () => {
+  const fleet = new Fleet(1);
+  fleet.loses = 'replies';
+  fleet.start(1, () => true);
+  await pass(40 * SECOND);
+  expect(fleet.shared.retries).toMatchObject({ window: { failures: ATTEMPTS - 1 } });
 });
 
 test('without other calls, bad requests fail after the longest outage', async () => {
