@@ -1,6 +1,7 @@
-/** Removes the old generations of tenants' knowledge to which no stored task refers. */
+/** Removes the old generations of tenants' knowledge to which no stored task refers, and the records of deleted readers. */
 import type { Team } from '../../core/crdt/replicas/replicas';
 import { mapConcurrently } from '../../util/map-concurrently';
+import type { ListedRecord } from '../artifact-store';
 import type { DeletingStore } from '../owner-folder';
 import { fromRecord } from '../records/record-list';
 import { unlessDamaged } from '../records/unless-damaged';
@@ -12,8 +13,8 @@ const RECORD = /^(?<tenant>[^/]+\/[^/]+\/[^/]+)\/(?<kind>data|generations)\/(?<n
 interface Generation {
   readonly tenant: string;
   readonly number: number;
-  /** The names of the records that name its readers. */
-  readonly readers: string[];
+  /** The records that name its readers. */
+  readonly readers: ListedRecord[];
 }
 
 /** Keeps the generations that were current after `before` (ms since 1970). */
@@ -35,14 +36,22 @@ export async function pruneTenantVersions(
     }
     const folder = `${tenant}/data/${number}`;
     const generation = stored.get(folder) ?? { tenant, number, readers: [] };
-    if (name.startsWith(`${folder}/readers/`)) generation.readers.push(name);
+    if (name.startsWith(`${folder}/readers/`)) generation.readers.push({ name, writtenAt });
     stored.set(folder, generation);
   }
-  const old = [...stored].filter(([, { tenant, number }]) => number < (oldestKept.get(tenant) ?? 0));
-  await mapConcurrently(old, AT_ONCE, async ([folder, { readers }]) => {
-    for (const reader of readers) if (await isStored(artifacts, reader)) return;
-    await artifacts.removeRecords(folder);
+  const needed = new Set<string>();
+  const readers = [...stored].flatMap(([folder, one]) =>
+    one.readers.map((reader) => ({ folder, ...reader })),
+  );
+  await mapConcurrently(readers, AT_ONCE, async ({ folder, name, writtenAt }) => {
+    // A task writes this record before its first read.
+    if (writtenAt >= before || (await isStored(artifacts, name))) needed.add(folder);
+    else await artifacts.removeRecord(name);
   });
+  const unused = [...stored].filter(
+    ([folder, { tenant, number }]) => number < (oldestKept.get(tenant) ?? 0) && !needed.has(folder),
+  );
+  await mapConcurrently(unused, AT_ONCE, ([folder]) => artifacts.removeRecords(folder));
 }
 
 /** Returns true if the task in the record `reader` still has its first reads. */

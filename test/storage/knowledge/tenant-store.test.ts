@@ -54,6 +54,20 @@ test('an old version stays while a task refers to it, and a prune then removes i
   expect(storedText(folder.path)).not.toMatch(/bronze|silver/);
 });
 
+test('a prune removes the record of a deleted reader from the current generation', async () => {
+  await assign('bronze');
+  const stored = { ...READER, id: 'stored' };
+  for (const reader of [READER, stored]) await open().pin(reader);
+  await artifacts.record(`${ownerFolder(stored)}/knowledge/first-read`, new Uint8Array());
+  const countAfterPrune = async (before: number): Promise<number> => {
+    await pruneTenantVersions(artifacts, TEAM, before);
+    const records = await Array.fromAsync(artifacts.listRecords('tenant-knowledge'));
+    return records.filter(({ name }) => name.includes('/readers/')).length;
+  };
+  expect([await countAfterPrune(0), await countAfterPrune(Date.now() + 1000)]).toEqual([2, 1]);
+  expect(await readPlan()).toBe('bronze');
+});
+
 test('two tenants have separate knowledge', async () => {
   await assign('gold');
   expect([await readPlan(), await readPlan(new TenantStore(artifacts, TEAM, 'globex'))]).toEqual([
