@@ -1,7 +1,4 @@
-/**
- * Saves the changes of ended tasks or rows in the knowledge of their tenant. The receipt is written before the changes.
- * It names the version that they change, so a repeat recognises the save after any number of others.
- */
+/** Saves the changes of ended tasks or rows in the knowledge of their tenant. A repeated save counts once. */
 import { log } from '@temporalio/activity';
 import { type Knowledge, join, noKnowledge } from '../../core/crdt/knowledge';
 import type { ReplicaState } from '../../core/crdt/replica';
@@ -9,10 +6,9 @@ import { type KeyReversal, trackKeys } from '../../core/crdt/reversal';
 import { isVoteCopy } from '../../core/crdt/saving/memory';
 import { isKnowledgeFull, tenantTarget } from '../../core/crdt/saving/saves';
 import { type TenantOperation, notMigrated } from '../../core/crdt/tenant-knowledge';
-import { isCadreError } from '../../core/errors/failures';
 import type { Change } from '../../core/task/step-changes';
 import { EarlierNames } from '../../storage/knowledge/earlier-names';
-import { type Receipt, readReceipt, receiptName, writeReceipt } from '../../storage/knowledge/receipts';
+import { type Receipt, readReceipt, receiptName } from '../../storage/knowledge/receipts';
 import { TenantStore } from '../../storage/knowledge/tenant-store';
 import {
   type OfRow,
@@ -26,9 +22,6 @@ import {
   withCoauthors,
 } from './save';
 import type { Learned } from './task-knowledge';
-
-/** A refusal is the last try of its receipt. */
-const AFTER_ALL_TRIES = { lastWrite: Number.MAX_SAFE_INTEGER };
 
 interface TenantSave {
   readonly tenant: string;
@@ -79,46 +72,29 @@ export async function addEarlierNames(
 }
 
 /** Returns the receipt of a save that has ended, now or earlier. */
-async function trySave(dependencies: SaveDependencies, save: TenantSave): Promise<Receipt> {
-  const { artifacts, replicas } = dependencies;
-  const { tenant, parts, operations, name } = save;
-  const store = new TenantStore(artifacts, replicas.team, tenant);
-  const known = await readReceipt(artifacts, name);
-  if (known?.refusal !== undefined) return known;
-  if (known?.version !== undefined && (await store.hasWritten(name, known.version.lastWrite))) return known;
-  let ofKeys: KeyReversal[] = [];
-  try {
-    if (save.waitsForMigration) await checkMigrated(dependencies, save);
-    await store.write({
-      id: name,
-      change(replica) {
-        const listReversals = trackKeys(replica, operations);
-        const delta = applyOperations(replica, operations);
-        ofKeys = listReversals();
-        return delta;
-      },
-      onTry: (version) => writeReceipt(artifacts, name, { reversals: attribute(ofKeys, parts), version }),
-    });
-  } catch (error) {
-    if (
-      !isCadreError(error) ||
-      !['KnowledgeFull', 'KnowledgeNotMigrated', 'InputInvalid'].includes(error.type)
-    )
-      throw error;
-    const refusal = { type: error.type, message: error.message };
-    await writeReceipt(artifacts, name, { reversals: [], refusal, version: AFTER_ALL_TRIES });
-  }
-  return (await readReceipt(artifacts, name)) ?? { reversals: [] };
-}
-
-/** A step that only writes is not stopped, because its retry could repeat an effect. So its task waits here. */
-async function checkMigrated(
-  { artifacts, replicas }: SaveDependencies,
-  { tenant, operations }: TenantSave,
-): Promise<void> {
-  const undecided = await new EarlierNames(artifacts, replicas).listUndecided({ tenant });
+async function trySave({ artifacts, replicas }: SaveDependencies, save: TenantSave): Promise<Receipt> {
+  const { tenant, parts, operations, name, waitsForMigration } = save;
+  // A step that only writes is not stopped, because its retry could repeat an effect. So its task waits here.
+  const undecided = waitsForMigration
+    ? await new EarlierNames(artifacts, replicas).listUndecided({ tenant })
+    : [];
   const waiting = operations.find((one) => undecided.includes(one.name) && !isVoteCopy(one));
-  if (waiting !== undefined) throw notMigrated(waiting.name, tenant);
+  let ofKeys: KeyReversal[] = [];
+  await new TenantStore(artifacts, replicas.team, tenant).write({
+    id: name,
+    receipt: name,
+    refusals: ['KnowledgeFull', 'KnowledgeNotMigrated', 'InputInvalid'],
+    change(replica, hasTried) {
+      // An earlier try has passed this check, and may still arrive.
+      if (waiting !== undefined && !hasTried) throw notMigrated(waiting.name, tenant);
+      const listReversals = trackKeys(replica, operations);
+      const delta = applyOperations(replica, operations);
+      ofKeys = listReversals();
+      return delta;
+    },
+    describe: () => attribute(ofKeys, parts),
+  });
+  return (await readReceipt(artifacts, name)) ?? { reversals: [] };
 }
 
 function applyOperations(replica: ReplicaState, operations: readonly TenantOperation[]): Knowledge {

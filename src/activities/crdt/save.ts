@@ -16,7 +16,7 @@ import type { Replicas } from '../../core/crdt/replicas/replicas';
 import { joinConcurrentWrites } from '../../core/crdt/concurrent-values';
 import { mergeOperations } from '../../core/crdt/merge-operations';
 import type { Operation } from '../../core/crdt/replica';
-import { type KeyReversal, addressOf, isReversible, reverseCounters } from '../../core/crdt/reversal';
+import { type KeyReversal, addressOf, reverseCounters } from '../../core/crdt/reversal';
 import { failureInfo } from '../../core/errors/failure-info';
 import type { FailureInfo, FailureType } from '../../core/errors/failures';
 import { jsonBytes } from '../../core/values/json';
@@ -53,7 +53,7 @@ export interface SaveOptions {
   readonly isSent?: boolean;
   /** True if no person will be asked. */
   readonly isLast?: boolean | undefined;
-  /** See `UserWrite`. */
+  /** See `Write` in `delta-store.ts`. */
   readonly includedIn?: string | undefined;
 }
 
@@ -195,19 +195,19 @@ export async function saveForUser(
 ): Promise<SaveResult> {
   const target = userTarget(key);
   const select = (deletedAt: number | undefined): OfRow<UserStep>[] => selectSince(steps, deletedAt);
-  const hasReceipt = steps.some(({ operations }) => operations.some(isReversible));
+  const toWrite = (one: string): { id: string; receipt: string } => ({
+    id: one,
+    receipt: receiptName(root, target, one),
+  });
   try {
     const written = await new UserStore(artifacts, key).write({
-      id,
-      includedIn,
+      ...toWrite(id),
+      includedIn: includedIn === undefined ? undefined : toWrite(includedIn),
       select,
-      async onTry(version, ofKeys) {
-        const reversals = attribute(ofKeys, select(version.deletedAt));
-        if (hasReceipt) await writeReceipt(artifacts, receiptName(root, target, id), { reversals, version });
-      },
+      describe: (ofKeys, deletedAt) => attribute(ofKeys, select(deletedAt)),
     });
-    const name = receiptName(root, target, written);
-    const receipt = hasReceipt ? await readReceipt(artifacts, name) : undefined;
+    const name = receiptName(root, target, written.id);
+    const receipt = await readReceipt(artifacts, name);
     return { target, saves: receipt ? listSaves(target, name, receipt) : [] };
   } catch (error) {
     return { target, saves: [], failure: unlessOutage(error) };

@@ -134,7 +134,7 @@ function openStore({ artifacts, replicas }: SaveDependencies, target: string): D
   return tenant === undefined ? undefined : new TenantStore(artifacts, replicas.team, tenant);
 }
 
-/** A store recognises only its latest writes, so `marker` notes for later calls that this one has ended. */
+/** The receipt `marker` notes that the write has ended. Workers of 0.8.0 rely on that, so the tries have their own. */
 async function takeBackInStore(
   artifacts: ArtifactStore,
   store: DeltaStore,
@@ -142,7 +142,7 @@ async function takeBackInStore(
   marker: string,
 ): Promise<undefined> {
   if ((await readReceipt(artifacts, marker)) !== undefined) return;
-  await store.takeBack(marker, (deletedAt) =>
+  await store.takeBack({ id: marker, receipt: `${marker}-tries` }, (deletedAt) =>
     inOrder(reversals.filter((one) => one.deletedAt === deletedAt)).map(withAllCopies),
   );
   await writeReceipt(artifacts, marker, { reversals: [] });

@@ -1,5 +1,4 @@
 /** Decides who gets the entries from before each tenant had its own knowledge, and continues the tasks that wait for that. */
-import { copyCollections } from '../../core/crdt/copy-collections';
 import { type CollectionSize, measureCollection } from '../../core/crdt/knowledge-size';
 import { knownPlaces } from '../../core/crdt/replicas/members';
 import { isWaitForName } from '../../core/crdt/tenant-knowledge';
@@ -86,10 +85,7 @@ export async function migrateKnowledge(
   }
   if (options.dryRun === true) return { name, collections, to, continued: [] };
   await mapConcurrently(to, AT_ONCE, (tenant) =>
-    new TenantStore(artifacts, replicas.team, tenant).write({
-      id: `migrate\n${name}`,
-      change: (replica) => copyCollections(knowledge, name, replica, Date.now()),
-    }),
+    new TenantStore(artifacts, replicas.team, tenant).copyFromTeam(knowledge, name),
   );
   await names.decide(name, options.to);
   return { name, collections, to, continued: await continueWaiting(client, name, options.to) };

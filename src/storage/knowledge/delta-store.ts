@@ -3,7 +3,7 @@
  *
  * | record in the folder | holds |
  * |---|---|
- * | `generations/G` | nothing; generation G is complete and current, unless G + 1 exists |
+ * | `generations/G` | the ids of the writes in G - 1; generation G is complete and current, unless G + 1 exists |
  * | `data/G/0` | the snapshot with which G begins; generation 0 has none |
  * | `data/G/N` | delta number N |
  *
@@ -14,6 +14,8 @@
  *    one, and removes the old data.
  * 3. A slow writer may write into a generation that was removed. So each write is followed by a read, and counts
  *    only if the current knowledge has its id.
+ * 4. The receipt of a write names the generation of each try, before that try. So any process can find out whether
+ *    the write has happened, after any number of other writes and after a deletion.
  */
 import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from '../../core/crdt/knowledge-json';
 import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
@@ -25,9 +27,11 @@ import { digest } from '../../util/digest';
 import type { ArtifactStore } from '../artifact-store';
 import { findLastRecord } from '../records/find-last-record';
 import { canDelete } from '../owner-folder';
-import { fromRecord, toRecord } from '../records/record-list';
+import { RecordList, fromRecord, toRecord } from '../records/record-list';
+import { unlessDamaged } from '../records/unless-damaged';
+import { type Receipt, readReceipt } from './receipts';
 
-/** Number of the latest writes that are recognised if they are repeated. */
+/** Number of the latest writes that a head recognises without further reads. */
 const IDS_KEPT = 256;
 
 const UNREADABLE: readonly FailureType[] = [
@@ -51,8 +55,24 @@ export interface Delta {
   readonly closes?: true;
 }
 
-/** Undefined if the write changes nothing. */
-export type Change = Omit<Delta, 'id'> | undefined;
+/** Identifies a write that must count once. */
+export interface Write {
+  /** The same for each try. */
+  readonly id: string;
+  /** The name of its receipt. A write that other calls may repeat needs one. */
+  readonly receipt?: string | undefined;
+  /** Another write with the same changes. If that one has happened, this one is left out. */
+  readonly includedIn?: { readonly id: string; readonly receipt: string } | undefined;
+}
+
+/** One try of a write. The receipt gets its `reversals` and its `refusal`. */
+export interface Change extends Partial<Pick<Receipt, 'reversals' | 'refusal'>> {
+  /** Absent if the write changes nothing. */
+  readonly delta?: Omit<Delta, 'id'>;
+}
+
+/** Computes a try from the current knowledge. `hasTried`: the receipt has an earlier try. */
+export type MakeChange = (head: Head, hasTried: boolean) => Change;
 
 /** The end of a write into a generation. It is `late` if the next generation has begun, and `failedLate` if it also threw. */
 type WriteEnd = 'inTime' | 'late' | 'failedLate';
@@ -91,15 +111,18 @@ export abstract class DeltaStore {
   }
 
   /** Applies reversals once. `select` gets the time of the last deletion. */
-  takeBack(id: string, select: (deletedAt: number | undefined) => readonly Reversal[]): Promise<void> {
-    return this.append(id, ({ replica, deletedAt }) => {
+  async takeBack(
+    write: Write,
+    select: (deletedAt: number | undefined) => readonly Reversal[],
+  ): Promise<void> {
+    await this.append(write, ({ replica, deletedAt }) => {
       const delta = applyReversals(replica.copy(replica.id), select(deletedAt), Date.now());
-      return delta.context.size === 0 ? undefined : this.toRemoval(encodeKnowledge(delta));
+      return delta.context.size === 0 ? {} : { delta: this.toRemoval(encodeKnowledge(delta)) };
     });
   }
 
-  /** Returns the change for a delta that removes values. It closes the generation, so that they leave the store. */
-  protected toRemoval(knowledge: KnowledgeJson): Change {
+  /** Returns a delta that removes values. It closes the generation, so that they leave the store. */
+  protected toRemoval(knowledge: KnowledgeJson): Omit<Delta, 'id'> {
     return { knowledge, closes: true };
   }
 
@@ -113,17 +136,16 @@ export abstract class DeltaStore {
       );
     await this.skipUnreadable();
     let hadValues = false;
-    await this.append(id, ({ replica, deletedAt = 0 }) => {
+    await this.append({ id }, ({ replica, deletedAt = 0 }) => {
       hadValues = replica.knowledge.crdts.size > 0;
-      return { deletedAt: Math.max(Date.now(), deletedAt + 1), closes: true };
+      return { delta: { deletedAt: Math.max(Date.now(), deletedAt + 1), closes: true } };
     });
     // A writer may have crashed before it removed an old generation.
     const current = await this.findGeneration(0);
     const stored = new Set<number>();
     for await (const { name } of artifacts.listRecords(`${folder}/data`))
       stored.add(Number(name.slice(`${folder}/data/`.length).split('/')[0]));
-    for (const generation of stored)
-      if (generation < current) await artifacts.removeRecords(this.dataFolder(generation));
+    for (const generation of stored) if (generation < current) await this.erase(generation);
     return { hadValues };
   }
 
@@ -134,23 +156,80 @@ export abstract class DeltaStore {
       await this.readHead(generation);
     } catch (error) {
       if (!isCadreError(error) || !UNREADABLE.includes(error.type)) throw error;
-      await this.beginNext(generation, { ...this.emptySnapshot(), deletedAt: Date.now() });
+      await this.beginNext(generation, { ...this.emptySnapshot(), deletedAt: Date.now() }, []);
     }
   }
 
-  /** Tries to add the change that `make` computes, until the current knowledge has the id of this write. */
-  protected async append(name: string, make: (head: Head) => Promise<Change> | Change): Promise<void> {
-    const id = hashId(name);
+  /**
+   * Tries to add the change that `make` computes, until the write has ended. Resolves to the write that has the
+   * change: `write` or its `includedIn`.
+   */
+  protected async append(write: Write, make: MakeChange): Promise<Write> {
+    const { includedIn, receipt } = write;
+    const tries = receipt === undefined ? undefined : new RecordList<Receipt>(this.artifacts, receipt);
+    // The receipt is read first, so the head is at least as new as its tries.
+    let last = (await tries?.read())?.at(-1);
+    const ofOther = includedIn && (await readReceipt(this.artifacts, includedIn.receipt));
     let head = await this.readHead(0);
+    const first = head.generation;
+    const findStart = (one: Receipt | undefined): number =>
+      Math.min(first, (one && this.findTry(one)) ?? first);
     // A writer may have crashed between the start of this generation and the removal of the last.
     if (head.generation > 0 && head.deltas === 0) await this.remove(head.generation - 1);
     for (;;) {
       while (head.isClosed) head = await this.leaveClosed(head);
-      if (head.ids.includes(id)) return;
-      const change = await make(head);
-      if (change === undefined) return;
-      head = await this.tryDelta(head, { id, ...change });
+      if (last?.refusal !== undefined || last?.isUnchanged) return write;
+      if (await this.hasWritten(head, write, findStart(last))) return write;
+      if (includedIn && (await this.hasWritten(head, includedIn, findStart(ofOther)))) return includedIn;
+      const change = make(head, last !== undefined);
+      const next = this.describeTry(head, change);
+      if ((await tries?.tryAppend(next)) === false) {
+        // Another process has tried the same write in the meantime.
+        last = (await tries?.read())?.at(-1);
+        head = await this.readHead(head.generation);
+        continue;
+      }
+      if (change.delta === undefined) return write;
+      last = next;
+      head = await this.tryDelta(head, { id: hashId(write.id), ...change.delta });
     }
+  }
+
+  private describeTry(head: Head, { delta, reversals = [], refusal }: Change): Receipt {
+    return {
+      reversals,
+      version: this.versionBefore(head),
+      generation: head.generation,
+      ...(delta === undefined && (refusal ? { refusal } : { isUnchanged: true })),
+    };
+  }
+
+  /** Returns the version that a receipt names. */
+  protected versionBefore(head: Head): UserVersion {
+    return versionOf(head);
+  }
+
+  /** Returns the generation of a try, if its receipt shows it. */
+  protected findTry({ generation }: Receipt): number | undefined {
+    return generation;
+  }
+
+  /** Returns true if `write` is in the generation `start` or in a later one, up to `head`. */
+  private async hasWritten(head: Head, write: Write, start: number): Promise<boolean> {
+    const id = hashId(write.id);
+    if (head.ids.includes(id)) return true;
+    const oldestKnown = head.generation - Math.floor(IDS_KEPT / this.layout.deltasPerGeneration) + 1;
+    for (let generation = start; generation < oldestKnown; generation += 1)
+      if ((await this.listIds(generation)).includes(id)) return true;
+    return false;
+  }
+
+  /** Returns the ids of the writes in a closed generation. */
+  private async listIds(generation: number): Promise<readonly string[]> {
+    const content = await this.artifacts.recall(this.generationName(generation + 1)).catch(unlessDamaged);
+    if (content !== undefined && content.length > 0) return fromRecord<string[]>(content);
+    // Up to 0.8.0, that record was empty.
+    return (await this.readGeneration(generation).catch(unlessDamaged))?.ids ?? [];
   }
 
   /** Competes for the next number. Returns the current head, which has the delta that won. */
@@ -160,17 +239,19 @@ export abstract class DeltaStore {
       ...delta,
       ...(number >= this.layout.deltasPerGeneration && { closes: true }),
     });
+    const { deletedAt } = head;
     const end = await this.writeInto(generation, async () => {
       addDelta(head, fromRecord(await this.artifacts.record(this.dataName(generation, number), content)));
     });
-    return end === 'inTime' ? head : this.catchUp(generation, end);
+    return end === 'inTime' ? head : this.catchUp(generation, end, deletedAt);
   }
 
   /** Begins the generation after a closed one. Returns the current head. */
   private async leaveClosed(head: Head): Promise<Head> {
     const next = head.generation + 1;
-    const end = await this.writeInto(next, () => this.beginNext(head.generation, toSnapshot(head)));
-    return this.catchUp(next, end);
+    const ids = head.ids.slice(-head.deltas);
+    const end = await this.writeInto(next, () => this.beginNext(head.generation, toSnapshot(head), ids));
+    return this.catchUp(next, end, head.deletedAt);
   }
 
   private async writeInto(generation: number, write: () => Promise<void>): Promise<WriteEnd> {
@@ -184,23 +265,31 @@ export abstract class DeltaStore {
     return (await this.hasGeneration(generation + 1)) ? 'late' : 'inTime';
   }
 
-  /** Returns the current head after a write into the generation `written`, and removes the data of a late write. */
-  private async catchUp(written: number, end: WriteEnd): Promise<Head> {
+  /**
+   * Returns the current head after a write into the generation `written`, and removes the data of a late write.
+   * `deletedAt`: the last deletion that the writer knew.
+   */
+  private async catchUp(written: number, end: WriteEnd, deletedAt: number | undefined): Promise<Head> {
     const head = await this.readHead(written);
-    if (head.generation > written) await this.remove(written);
+    const wasDeleted = head.deletedAt !== deletedAt;
+    if (head.generation > written) await (wasDeleted ? this.erase(written) : this.remove(written));
     // The write may have begun that generation, and failed before it removed the previous one.
     if (end === 'failedLate' && written > 0) await this.remove(written - 1);
     return head;
   }
 
-  private async beginNext(generation: number, snapshot: Snapshot): Promise<void> {
+  private async beginNext(generation: number, snapshot: Snapshot, ids: readonly string[]): Promise<void> {
     await this.artifacts.record(this.dataName(generation + 1, 0), toRecord(snapshot));
-    await this.artifacts.record(this.generationName(generation + 1), new Uint8Array());
+    await this.artifacts.record(this.generationName(generation + 1), toRecord(ids));
     await this.remove(generation);
   }
 
   /** Removes a generation that a later one has replaced. */
-  protected async remove(generation: number): Promise<void> {
+  protected remove(generation: number): Promise<void> {
+    return this.erase(generation);
+  }
+
+  private async erase(generation: number): Promise<void> {
     await this.artifacts.removeRecords?.(this.dataFolder(generation));
   }
 
@@ -288,11 +377,11 @@ export abstract class DeltaStore {
   }
 }
 
-export function hashId(id: string): string {
+function hashId(id: string): string {
   return digest(id, 12);
 }
 
-export function versionOf({ replica, deletedAt }: Head): UserVersion {
+function versionOf({ replica, deletedAt }: Head): UserVersion {
   return { lastWrite: replica.lastWrite, ...omitUndefined({ deletedAt }) };
 }
 

@@ -13,10 +13,14 @@ import { RecordList } from '../records/record-list';
 export interface Receipt {
   /** `rows`: the rows that made the change, if several share the receipt. */
   readonly reversals: readonly (Reversal & { readonly rows?: readonly number[] })[];
-  /** Present if a replica has refused the save. */
+  /** Present if the save was refused. No try follows. */
   readonly refusal?: FailureInfo;
-  /** The version of a user's knowledge before the save. */
+  /** The version of a user's or a tenant's knowledge before the save. */
   readonly version?: UserVersion;
+  /** The generation of that version. Absent up to 0.8.0. */
+  readonly generation?: number;
+  /** Present if the save has changed nothing. No try follows. */
+  readonly isUnchanged?: true;
 }
 
 /** Returns the name of the receipt of the save `id` to `target`, in the folder of the task `root`. */
@@ -29,11 +33,7 @@ export async function readReceipt(artifacts: ArtifactStore, name: string): Promi
   return (await new RecordList<Receipt>(artifacts, name).read()).at(-1);
 }
 
-/** Adds a try, unless the receipt has one from the same or a later version. */
+/** Writes a receipt that has one try, unless it exists. */
 export async function writeReceipt(artifacts: ArtifactStore, name: string, receipt: Receipt): Promise<void> {
-  const lastWriteOf = ({ version }: Receipt): number => version?.lastWrite ?? 0;
-  await new RecordList<Receipt>(artifacts, name).add(
-    receipt,
-    (other) => lastWriteOf(other) >= lastWriteOf(receipt),
-  );
+  await new RecordList<Receipt>(artifacts, name).add(receipt, () => true);
 }

@@ -2,25 +2,27 @@
  * The knowledge of one tenant, in the folder `tenant-knowledge/TEAM/TENANT`. `delta-store.ts` has the format.
  *
  * 1. A step records only the version that it has read. So an old generation stays while a task refers to it: the record
- *    `data/G/readers/TASK` names that task, and `prune-tenant-versions.ts` removes the other generations.
+ *    `data/G/readers/TASK` names that task, and is deleted with it. `prune-tenant-versions.ts` removes the other generations.
  * 2. A process caches the latest versions, so a read fetches only the new deltas.
  */
+import { copyCollections } from '../../core/crdt/copy-collections';
 import type { Knowledge } from '../../core/crdt/knowledge';
 import { type KnowledgeJson, encodeKnowledge } from '../../core/crdt/knowledge-json';
 import type { ReplicaState } from '../../core/crdt/replica';
 import { knowledgeBytes } from '../../core/crdt/replicas/knowledge-bytes';
 import type { Team } from '../../core/crdt/replicas/replicas';
 import { TENANT_MAXIMUM_BYTES } from '../../core/crdt/tenant-knowledge';
-import { CadreError } from '../../core/errors/failures';
+import { CadreError, type FailureType, isCadreError } from '../../core/errors/failures';
 import type { UserVersion } from '../../core/task/step-changes';
 import { boundaryOf } from '../../core/task/tenant-boundary';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { digest } from '../../util/digest';
 import { scaleToHeap } from '../../util/scale-to-heap';
 import type { ArtifactStore } from '../artifact-store';
-import { type Owner, ownerFolder } from '../owner-folder';
+import { type Owner, linkToOwner, ownerFolder } from '../owner-folder';
 import { toRecord } from '../records/record-list';
-import { type Change, type Delta, DeltaStore, type Head, hashId } from './delta-store';
+import { type Delta, DeltaStore, type Head, type MakeChange, type Write } from './delta-store';
+import type { Receipt } from './receipts';
 
 const DELTAS_PER_GENERATION = 64;
 /** A version is `generation * VERSIONS_PER_GENERATION + deltas`. Records store versions, so never change it. */
@@ -35,13 +37,13 @@ let cachedBytes = 0;
 /** The end of this process's last write, by folder. Parallel writes would only compete for the same number. */
 const lastWrites = new Map<string, Promise<unknown>>();
 
-export interface TenantWrite {
-  /** The same for each try of this write. */
-  readonly id: string;
+export interface TenantWrite extends Write {
   /** Changes a copy of the knowledge, and returns the delta. Runs for each try, and only the last one takes effect. */
-  change(replica: ReplicaState): Knowledge;
-  /** Runs before a try is stored. `lastWrite` is the version that the try changes. */
-  onTry?(version: UserVersion): Promise<void>;
+  readonly change: (replica: ReplicaState, hasTried: boolean) => Knowledge;
+  /** Returns the reversals of the last change, for the receipt. Default: none. */
+  readonly describe?: () => Receipt['reversals'];
+  /** The failures that end the write with a refusal in its receipt, instead of being thrown. */
+  readonly refusals?: readonly FailureType[];
 }
 
 /** Returns the folder with the knowledge of all tenants of a team. */
@@ -65,10 +67,12 @@ export class TenantStore extends DeltaStore {
     const version = numberOf(head);
     if (reader !== undefined && version > 0) {
       const task = ownerFolder(reader);
-      await this.artifacts.record(
-        `${this.dataFolder(head.generation)}/readers/${digest(task, 32)}`,
-        toRecord(task),
-      );
+      const name = `${this.dataFolder(head.generation)}/readers/${digest(task, 32)}`;
+      // A prune also removes a record that has lost its link.
+      await Promise.all([
+        linkToOwner(this.artifacts, reader, name),
+        this.artifacts.record(name, toRecord(task)),
+      ]);
     }
     return version;
   }
@@ -79,22 +83,29 @@ export class TenantStore extends DeltaStore {
     return head !== undefined && numberOf(head) === version ? head.replica : (await this.read()).replica;
   }
 
-  /** Returns true if the write `id` has changed `version`. Unlike {@link write}, it also recognises an old write. */
-  async hasWritten(id: string, version: number): Promise<boolean> {
-    const [generation, deltas] = splitVersion(version);
-    return (await this.recall<Delta>(generation, deltas + 1))?.id === hashId(id);
+  /** Applies a change once. Throws KnowledgeFull if it enlarges the knowledge beyond the limit, and ArtifactsUnavailable. */
+  async write({ change, describe, refusals = [], ...write }: TenantWrite): Promise<void> {
+    await this.append(write, (head, hasTried) => {
+      try {
+        const replica = head.replica.copy(head.replica.id);
+        const before = knowledgeBytes(replica.knowledge);
+        const delta = change(replica, hasTried);
+        if (delta.context.size === 0) return {};
+        this.checkSize(before, knowledgeBytes(replica.knowledge));
+        return { delta: { knowledge: encodeKnowledge(delta) }, reversals: describe?.() ?? [] };
+      } catch (error) {
+        if (!isCadreError(error) || !refusals.includes(error.type)) throw error;
+        return { refusal: { type: error.type, message: error.message } };
+      }
+    });
   }
 
-  /** Applies a change once. Throws KnowledgeFull if it enlarges the knowledge beyond the limit, and ArtifactsUnavailable. */
-  write(write: TenantWrite): Promise<void> {
-    return this.append(write.id, async (head) => {
-      const replica = head.replica.copy(head.replica.id);
-      const before = knowledgeBytes(replica.knowledge);
-      const delta = write.change(replica);
-      if (delta.context.size === 0) return undefined;
-      this.checkSize(before, knowledgeBytes(replica.knowledge));
-      await write.onTry?.({ lastWrite: numberOf(head), ...omitUndefined({ deletedAt: head.deletedAt }) });
-      return { knowledge: encodeKnowledge(delta) };
+  /** Adds a copy of the team's collections with this name, once. Throws like {@link write}. */
+  copyFromTeam(knowledge: Knowledge, name: string): Promise<void> {
+    return this.write({
+      id: `migrate\n${name}`,
+      receipt: `${this.folder}/migrations/${digest(name, 32)}`,
+      change: (replica) => copyCollections(knowledge, name, replica, Date.now()),
     });
   }
 
@@ -106,11 +117,8 @@ export class TenantStore extends DeltaStore {
     );
   }
 
-  protected override async append(
-    name: string,
-    make: (head: Head) => Promise<Change> | Change,
-  ): Promise<void> {
-    const writing = (lastWrites.get(this.folder) ?? Promise.resolve()).then(() => super.append(name, make));
+  protected override async append(write: Write, make: MakeChange): Promise<Write> {
+    const writing = (lastWrites.get(this.folder) ?? Promise.resolve()).then(() => super.append(write, make));
     const end = writing.catch(() => undefined);
     lastWrites.set(this.folder, end);
     await end;
@@ -118,7 +126,15 @@ export class TenantStore extends DeltaStore {
     return writing;
   }
 
-  protected override toRemoval(knowledge: KnowledgeJson): Change {
+  protected override versionBefore(head: Head): UserVersion {
+    return { lastWrite: numberOf(head), ...omitUndefined({ deletedAt: head.deletedAt }) };
+  }
+
+  protected override findTry({ version }: Receipt): number | undefined {
+    return version && splitVersion(version.lastWrite)[0];
+  }
+
+  protected override toRemoval(knowledge: KnowledgeJson): Omit<Delta, 'id'> {
     return { knowledge };
   }
 

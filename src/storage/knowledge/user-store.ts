@@ -8,24 +8,20 @@ import { type KeyReversal, trackKeys } from '../../core/crdt/reversal';
 import { type StepOperations, applySteps } from '../../core/crdt/step-operations';
 import { CadreError } from '../../core/errors/failures';
 import { jsonBytes } from '../../core/values/json';
-import type { UserVersion } from '../../core/task/step-changes';
 import type { ArtifactStore } from '../artifact-store';
-import { DeltaStore, hashId, versionOf } from './delta-store';
+import { DeltaStore, type Write } from './delta-store';
+import type { Receipt } from './receipts';
 
 export const USER_MAXIMUM_BYTES = 256 * 1024;
 const DELTAS_PER_GENERATION = 8;
 
-export interface UserWrite {
-  /** The same for each try of this write. */
-  readonly id: string;
+export interface UserWrite extends Write {
   /** Returns the operations that may still be applied after the last deletion. */
   readonly select: (deletedAt: number | undefined) => readonly StepOperations[];
   /** True if replaced values must leave the store at once, like removed ones. */
   readonly erasesReplaced?: boolean;
-  /** The id of another write that has the same operations. If that one was applied, this one is not. */
-  readonly includedIn?: string | undefined;
-  /** Runs before each try, with the version that the try changes. Only the last try takes effect. */
-  readonly onTry?: (version: UserVersion, reversals: KeyReversal[]) => Promise<void>;
+  /** Returns the reversals for the receipt of a try. Default: none. */
+  readonly describe?: (ofKeys: KeyReversal[], deletedAt: number | undefined) => Receipt['reversals'];
 }
 
 export class UserStore extends DeltaStore {
@@ -38,28 +34,26 @@ export class UserStore extends DeltaStore {
   }
 
   /**
-   * Applies the operations once. They are durable when the promise resolves. Resolves to the id of the write that has
-   * them. Throws ArtifactsUnavailable.
+   * Applies the operations once. They are durable when the promise resolves. Resolves to the write that has them.
+   * Throws ArtifactsUnavailable.
    */
-  async write({ id, select, erasesReplaced = false, includedIn, onTry }: UserWrite): Promise<string> {
-    let written = id;
-    await this.append(id, async (head) => {
-      if (includedIn !== undefined && head.ids.includes(hashId(includedIn)))
-        return void (written = includedIn);
+  write({ select, erasesReplaced = false, describe, ...write }: UserWrite): Promise<Write> {
+    return this.append(write, (head) => {
       const [replica, steps] = [head.replica.copy(head.replica.id), select(head.deletedAt)];
       const listReversals = trackKeys(
         replica,
         steps.flatMap(({ operations }) => operations),
       );
       const { delta, writes } = applySteps(replica, steps, Date.now());
-      await onTry?.(versionOf(head), listReversals());
-      if (writes.size === 0) return undefined;
+      if (writes.size === 0) return {};
       const erases = erasesReplaced
         ? delta.replaced.size > 0
         : [...writes.keys()].some((one) => 'remove' in one);
-      return { knowledge: encodeKnowledge(delta), ...(erases && { closes: true }) };
+      return {
+        delta: { knowledge: encodeKnowledge(delta), ...(erases && { closes: true }) },
+        reversals: describe?.(listReversals(), head.deletedAt) ?? [],
+      };
     });
-    return written;
   }
 }
 

@@ -26,6 +26,14 @@ export class RecordList<Item> {
     return this.items.findIndex(isSame);
   }
 
+  /** Appends `item` unless the list has grown since the last read. Returns false if another item has taken its place. */
+  async tryAppend(item: Item): Promise<boolean> {
+    const content = toRecord(item);
+    const stored = await this.artifacts.record(this.next(), content);
+    this.items.push(fromRecord<Item>(stored));
+    return Buffer.compare(stored, content) === 0;
+  }
+
   private next(): string {
     return `${this.name}/${this.items.length + 1}`;
   }
