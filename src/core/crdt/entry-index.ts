@@ -3,6 +3,7 @@
  * first use, so later writes do not scan the entries.
  */
 import { jsonBytes } from '../values/json';
+import { LayeredMap } from './layered-map';
 import { type Entries, type Sibling, byTime, inOrder, newest } from './sibling';
 
 type Entry = readonly [key: string, siblings: readonly Sibling[]];
@@ -26,6 +27,27 @@ export function setEntry(entries: Entries, key: string, siblings: readonly Sibli
   if (size !== undefined) sizes.set(entries, size - measureEntry(key, before) + measureEntry(key, siblings));
   const order = orders.get(entries);
   if (order !== undefined && !reorder(order, key, before, siblings)) orders.delete(entries);
+}
+
+/** Returns independent entries. They share the base of layered ones. */
+export function copyEntries(entries: Entries): Entries {
+  return withSizeOf(entries, entries instanceof LayeredMap ? entries.copy((same) => same) : new Map(entries));
+}
+
+/** Returns entries that hold only their changes to `base`, which must not change any more. */
+export function layerEntries(base: Entries): Entries {
+  return withSizeOf(base, new LayeredMap(base));
+}
+
+/** Returns entries that no longer refer to their layers. Entries without layers are returned themselves. */
+export function flattenEntries(entries: Entries): Entries {
+  return entries instanceof LayeredMap ? withSizeOf(entries, new Map(entries)) : entries;
+}
+
+function withSizeOf(original: Entries, copy: Entries): Entries {
+  const size = sizes.get(original);
+  if (size !== undefined) sizes.set(copy, size);
+  return copy;
 }
 
 /** Returns the `count` oldest entries other than that of `exceptKey`. */

@@ -5,6 +5,7 @@ import { type Authors, collectAuthors, removeAuthor, restoreAuthors } from './au
 import { type CausalContext, covers, unionOf, without } from './causal-context';
 import { isJson } from './collection';
 import { type Knowledge, type Place, eachKey, noKnowledge } from './knowledge';
+import type { StringMap } from './layered-map';
 import { type Entries, type Sibling, byDot, valueOf } from './sibling';
 import { CRDT_NAMES, CRDT_TYPES, type CrdtName, isCrdtName } from './types';
 
@@ -185,7 +186,7 @@ function fields(json: unknown, what: string): [string, unknown][] {
  * data.
  */
 function sorted<Value, To>(
-  map: ReadonlyMap<string, Value>,
+  map: Pick<StringMap<Value>, 'keys' | 'get'>,
   encode: (value: Value) => To,
 ): Record<string, To> {
   const keys = [...map.keys()].sort();

@@ -22,8 +22,9 @@ import {
   without,
 } from './causal-context';
 import type { EntryChange } from './crdt-type';
-import { setEntry } from './entry-index';
+import { copyEntries, layerEntries, setEntry } from './entry-index';
 import { type HybridTime } from './hybrid-clock';
+import { LayeredMap, type StringMap } from './layered-map';
 import { type Entries, type Sibling, byDot, dotOf, isSameDot } from './sibling';
 import type { CrdtName } from './types';
 
@@ -36,7 +37,7 @@ export interface Place {
 /** All knowledge of a replica, or a part of it. */
 export interface Knowledge {
   readonly context: CausalContext;
-  readonly crdts: Map<CrdtName, Map<string, Entries>>;
+  readonly crdts: Map<CrdtName, StringMap<Entries>>;
   /** Dots of siblings that were replaced or removed and are not in the context. */
   readonly replaced: CausalContext;
   /**
@@ -65,6 +66,30 @@ export function noKnowledge(reach: Knowledge['reach']): Knowledge {
 
 export function entriesAt({ crdts }: Knowledge, { type, name }: Place): Entries | undefined {
   return crdts.get(type)?.get(name);
+}
+
+/** Returns true if a collection of any type has entries under `name`. */
+export function hasCollection({ crdts }: Knowledge, name: string): boolean {
+  return [...crdts.values()].some((named) => named.has(name));
+}
+
+/** Returns an independent copy of `knowledge`, in which `copyNamed` makes the collections of each type. */
+export function copyKnowledge(
+  { context, crdts, replaced, leftOut }: Knowledge,
+  copyNamed: (named: StringMap<Entries>) => StringMap<Entries> = copyCollectionsOfType,
+): Knowledge {
+  return {
+    context: unionOf(context),
+    crdts: new Map([...crdts].map(([type, named]) => [type, copyNamed(named)])),
+    replaced: without(replaced, context),
+    leftOut: without(leftOut, context),
+    reach: 'all',
+  };
+}
+
+function copyCollectionsOfType(named: StringMap<Entries>): StringMap<Entries> {
+  if (named instanceof LayeredMap) return named.copy(copyEntries);
+  return new Map([...named].map(([name, entries]) => [name, copyEntries(entries)]));
 }
 
 /** Returns the delta of one operation. */
@@ -193,11 +218,14 @@ function hasSeen({ context, replaced }: Knowledge, [replica, counter]: Sibling):
   return covers(context, replica, counter) || covers(replaced, replica, counter);
 }
 
+/** Returns the entries to change. */
 function makeEntries({ crdts }: Pick<Knowledge, 'crdts'>, { type, name }: Place): Entries {
   let named = crdts.get(type);
   if (named === undefined) crdts.set(type, (named = new Map()));
   let entries = named.get(name);
   if (entries === undefined) named.set(name, (entries = new Map()));
+  else if (named instanceof LayeredMap && named.isShared(name))
+    named.set(name, (entries = layerEntries(entries)));
   return entries;
 }
 

@@ -15,10 +15,12 @@ import {
 } from './causal-context';
 import { findConflict } from './conflict';
 import type { CrdtType, EntryChange } from './crdt-type';
+import { copyEntries, flattenEntries } from './entry-index';
 import { CLOCK_START, type HybridTime, later, tick } from './hybrid-clock';
 import {
   type Knowledge,
   type Place,
+  copyKnowledge,
   deltaOf,
   eachKey,
   entriesAt,
@@ -28,6 +30,7 @@ import {
   since,
 } from './knowledge';
 import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from './knowledge-json';
+import { LayeredMap } from './layered-map';
 import { type Replaceable, type SavedRead, selectIrreplaceable } from './replaceable';
 import type { Entries, Sibling } from './sibling';
 import { CRDT_NAMES, CRDT_TYPES, type CrdtName, type OperationOf, type ValueOf, isCrdtName } from './types';
@@ -109,28 +112,47 @@ export class ReplicaState {
 
   /** Returns an independent replica with the same knowledge. */
   copy(id: ReplicaId): ReplicaState {
-    const knowledge = noKnowledge('all');
-    join(knowledge, this.knowledge);
-    return new ReplicaState(id, this.time, knowledge);
+    return new ReplicaState(id, this.time, copyKnowledge(this.knowledge));
   }
 
   /**
-   * Returns a view in which the collections with these `names` are those of `other`. It shares its entries with both
-   * replicas, so copy it before a change.
+   * Returns a replica that holds only its changes to this one, and so do its copies. This one must not change any more.
+   * @internal
+   */
+  layer(): ReplicaState {
+    const knowledge = copyKnowledge(this.knowledge, (named) => new LayeredMap(named));
+    return new ReplicaState(this.id, this.time, knowledge);
+  }
+
+  /**
+   * Returns a replica without layers. It shares unchanged collections with this one, so neither may change any more.
+   * @internal
+   */
+  flatten(): ReplicaState {
+    const knowledge = copyKnowledge(
+      this.knowledge,
+      (named) => new Map([...named].map(([name, entries]) => [name, flattenEntries(entries)])),
+    );
+    return new ReplicaState(this.id, this.time, knowledge);
+  }
+
+  /**
+   * Returns a copy in which the collections with these `names` are those of `other`.
    * @internal
    */
   overlay(other: ReplicaState, names: readonly string[]): ReplicaState {
-    const knowledge = { ...noKnowledge('all'), context: unionOf(this.context, other.context) };
-    for (const [{ crdts }, isNamed] of [
-      [this.knowledge, false],
-      [other.knowledge, true],
-    ] as const) {
-      for (const [type, named] of crdts) {
-        const taken = [...named].filter(([name]) => names.includes(name) === isNamed);
-        if (taken.length > 0)
-          knowledge.crdts.set(type, new Map([...(knowledge.crdts.get(type) ?? []), ...taken]));
+    const { crdts } = copyKnowledge(this.knowledge);
+    for (const type of CRDT_NAMES) {
+      const named = crdts.get(type) ?? new Map<string, Entries>();
+      for (const name of names) {
+        const entries = entriesAt(other.knowledge, { type, name });
+        if (entries === undefined) named.delete(name);
+        else named.set(name, copyEntries(entries));
       }
+      if (named.size > 0) crdts.set(type, named);
+      else crdts.delete(type);
     }
+    const knowledge = { ...noKnowledge('all'), crdts, context: unionOf(this.context, other.context) };
     return new ReplicaState(this.id, later(this.time, other.time), knowledge);
   }
 

@@ -1,5 +1,6 @@
 import type { Json } from '../values/json';
 import type { Dot, ReplicaId } from './causal-context';
+import type { StringMap } from './layered-map';
 
 /**
  * The value that one operation wrote under a key, with the operation's dot and hybrid time. `term`: the term
@@ -19,7 +20,7 @@ export type Sibling = readonly [
  * Siblings by key. A key has several siblings if they were written concurrently. They are sorted by dot, so
  * that equal entries compare as equal.
  */
-export type Entries = Map<string, readonly Sibling[]>;
+export type Entries = StringMap<readonly Sibling[]>;
 
 export function dotOf([replica, counter]: Sibling): Dot {
   return [replica, counter];

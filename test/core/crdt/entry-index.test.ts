@@ -76,7 +76,7 @@ test('writing to a full collection and measuring it does not scan its entries', 
   };
   for (let number = 0; number <= 100; number += 1) write(number);
   const entries = replica.entries(PLACE);
-  const scan = jest.fn(() => entries.entries());
+  const scan = jest.fn(() => Map.prototype.entries.call(entries));
   entries[Symbol.iterator] = scan;
   for (let number = 101; number < 300; number += 1) write(number);
   expect(scan).not.toHaveBeenCalled();

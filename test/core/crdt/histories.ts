@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import type { Json } from '../../../src/core/values/json';
 import type { CausalContext } from '../../../src/core/crdt/causal-context';
 import type { Knowledge } from '../../../src/core/crdt/knowledge';
+import type { StringMap } from '../../../src/core/crdt/layered-map';
 import { join, noKnowledge } from '../../../src/core/crdt/knowledge';
 import { encodeContext, encodeKnowledge } from '../../../src/core/crdt/knowledge-json';
 import { type Operation, ReplicaState } from '../../../src/core/crdt/replica';
@@ -195,8 +196,8 @@ function isEqual(a: Knowledge, b: Knowledge): boolean {
 }
 
 function areEqual<Value>(
-  a: ReadonlyMap<string, Value>,
-  b: ReadonlyMap<string, Value>,
+  a: StringMap<Value>,
+  b: StringMap<Value>,
   isSame: (a: Value, b: Value) => boolean,
 ): boolean {
   if (a.size !== b.size) return false;
