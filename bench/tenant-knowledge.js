@@ -1,4 +1,4 @@
-// Measures the time and the storage of a task with one step, for tenants with little and with much knowledge.
+// Measures the time, the CPU and the storage of a task with one step, for tenants with little and with much knowledge.
 const { strictEqual } = require('node:assert');
 const { readdirSync, statSync } = require('node:fs');
 const { join } = require('node:path');
@@ -10,6 +10,7 @@ const { printTable } = require('./measure');
 const { withStack } = require('./stack');
 
 const CASES = [
+  { tenant: 'empty', entries: 0, length: 14 },
   { tenant: 'small', entries: 10, length: 1000 },
   { tenant: 'findings', entries: 4200, length: 1000 },
   { tenant: 'invoices', entries: 60_000, length: 14 },
@@ -50,22 +51,27 @@ function measureFolder(folder) {
   return files.reduce((sum, file) => sum + statSync(join(file.parentPath, file.name)).size, 0);
 }
 
-/** Returns the median time in ms and the mean of the stored bytes. */
+/** Returns the medians of the time and the CPU in ms, and the mean of the stored bytes. The CPU includes the client's. */
 async function measureTasks(client, { tenant, entries, length }, adds, tasks) {
   const before = measureFolder(client.artifacts.folder);
-  const times = [];
+  const [times, cpu] = [[], []];
   for (let index = 0; index < tasks; index += 1) {
-    const began = performance.now();
+    const [began, used] = [performance.now(), process.cpuUsage()];
     const input = { value: makeValue(adds ? entries + index : 0, length), adds };
-    strictEqual(await (await client.start('check', input, { tenant })).result(), !adds);
+    strictEqual(await (await client.start('check', input, { tenant })).result(), !adds && entries > 0);
     times.push(performance.now() - began);
+    const { user, system } = process.cpuUsage(used);
+    cpu.push((user + system) / 1000);
   }
   const bytes = (measureFolder(client.artifacts.folder) - before) / tasks;
-  return { ms: times.sort((a, b) => a - b)[Math.floor(tasks / 2)], bytes };
+  const median = (values) => values.sort((a, b) => a - b)[Math.floor(tasks / 2)];
+  return { ms: median(times), cpuMs: median(cpu), bytes };
 }
 
 async function run({ quick }) {
   const cases = await withStack(defineTeam({ agents: [clerk], tasks: [check] }), async ({ client }) => {
+    // The first tasks of a process also pay for compiling its code.
+    await measureTasks(client, { ...CASES[0], tenant: 'warm-up' }, false, quick ? 1 : 40);
     const measured = [];
     for (const one of CASES) {
       await fill(client, one);
@@ -78,11 +84,21 @@ async function run({ quick }) {
     }
     return measured;
   });
-  const format = ({ ms, bytes }) => [ms.toFixed(0), (bytes / 1024).toFixed(1)];
+  const format = ({ ms, cpuMs, bytes }) => [ms.toFixed(0), cpuMs.toFixed(0), (bytes / 1024).toFixed(1)];
   printTable([
-    ['entries', 'MiB', 'first read ms', 'read ms', 'KiB stored', 'read and save ms', 'KiB stored'],
+    [
+      'entries',
+      'MiB',
+      'first read ms',
+      'read ms',
+      'CPU ms',
+      'KiB stored',
+      'read and save ms',
+      'CPU ms',
+      'KiB stored',
+    ],
     ...cases.map(({ entries, length, size, first, reads, writes }) => [
-      `${entries} of ${length} characters`,
+      entries === 0 ? 'none' : `${entries} of ${length} characters`,
       (size / 1024 / 1024).toFixed(1),
       first.ms.toFixed(0),
       ...format(reads),

@@ -17,7 +17,8 @@
  * 4. The receipt of a write names the generation of each try, before that try. So any process can find out whether
  *    the write has happened, after any number of other writes and after a deletion.
  */
-import { type KnowledgeJson, decodeKnowledge, encodeKnowledge } from '../../core/crdt/knowledge-json';
+import { type Knowledge, hasCollection } from '../../core/crdt/knowledge';
+import { type KnowledgeJson, decodeKnowledge, encodeKnowledge, places } from '../../core/crdt/knowledge-json';
 import { type ReplicaJson, ReplicaState } from '../../core/crdt/replica';
 import { type Reversal, applyReversals } from '../../core/crdt/reversal';
 import { type FailureType, CadreError, isCadreError } from '../../core/errors/failures';
@@ -33,6 +34,7 @@ import { type Receipt, readReceipt } from './receipts';
 
 /** Number of the latest writes that a head recognises without further reads. */
 const IDS_KEPT = 256;
+const EMPTIED_KEPT = 256;
 
 const UNREADABLE: readonly FailureType[] = [
   'ArtifactMissing',
@@ -44,6 +46,7 @@ const UNREADABLE: readonly FailureType[] = [
 interface Snapshot {
   readonly replica: ReplicaJson;
   readonly ids: readonly string[];
+  readonly emptied?: readonly string[];
   readonly deletedAt?: number;
 }
 
@@ -82,6 +85,8 @@ export interface Head {
   readonly generation: number;
   readonly replica: ReplicaState;
   ids: readonly string[];
+  /** Hashes of the latest names whose last entry a tenant has removed. */
+  emptied: readonly string[];
   deletedAt: number | undefined;
   deltas: number;
   isClosed: boolean;
@@ -241,7 +246,10 @@ export abstract class DeltaStore {
     });
     const { deletedAt } = head;
     const end = await this.writeInto(generation, async () => {
-      addDelta(head, fromRecord(await this.artifacts.record(this.dataName(generation, number), content)));
+      const name = this.dataName(generation, number);
+      const stored = await this.artifacts.record(name, content);
+      this.addDelta(head, stored);
+      await this.onRecord(name, stored.length, head.ids.at(-1));
     });
     return end === 'inTime' ? head : this.catchUp(generation, end, deletedAt);
   }
@@ -279,7 +287,10 @@ export abstract class DeltaStore {
   }
 
   private async beginNext(generation: number, snapshot: Snapshot, ids: readonly string[]): Promise<void> {
-    await this.artifacts.record(this.dataName(generation + 1, 0), toRecord(snapshot));
+    const [name, content] = [this.dataName(generation + 1, 0), toRecord(snapshot)];
+    const stored = await this.artifacts.record(name, content);
+    // A deletion of damaged knowledge may have written an empty snapshot first.
+    if (Buffer.compare(stored, content) === 0) await this.onRecord(name, stored.length, ids.at(-1));
     await this.artifacts.record(this.generationName(generation + 1), toRecord(ids));
     await this.remove(generation);
   }
@@ -307,27 +318,56 @@ export abstract class DeltaStore {
     }
   }
 
-  /** Reads at most `deltas` deltas. Returns undefined if the snapshot is missing. */
-  protected async readGeneration(generation: number, deltas = Infinity): Promise<Head | undefined> {
-    const head = await this.readStart(generation, deltas);
+  /** Returns undefined if the snapshot is missing. */
+  protected async readGeneration(generation: number): Promise<Head | undefined> {
+    const head = await this.readSnapshot(generation);
     if (head === undefined) return undefined;
-    while (!head.isClosed && head.deltas < deltas) {
-      const delta = await this.recall<Delta>(generation, head.deltas + 1);
-      if (delta === undefined) break;
+    while (!head.isClosed) {
+      const content = await this.artifacts.recall(this.dataName(generation, head.deltas + 1));
+      if (content === undefined) break;
       // Late writes into a removed generation may conflict with each other. The caller then reads the next one.
-      addDelta(head, delta);
+      this.addDelta(head, content);
     }
     return head;
   }
 
-  /** Returns a state of the generation that has at most `_deltas` deltas. */
-  protected async readStart(generation: number, _deltas: number): Promise<Head | undefined> {
-    const snapshot = generation === 0 ? this.emptySnapshot() : await this.recall<Snapshot>(generation, 0);
-    if (snapshot === undefined) return undefined;
-    const { ids, deletedAt } = snapshot;
+  protected async readSnapshot(generation: number): Promise<Head | undefined> {
+    let snapshot = this.emptySnapshot();
+    if (generation > 0) {
+      const content = await this.artifacts.recall(this.dataName(generation, 0));
+      if (content === undefined) return undefined;
+      snapshot = this.parse(content, generation, 0) as Snapshot;
+    }
+    const { ids, emptied = [], deletedAt } = snapshot;
     const replica = ReplicaState.read(snapshot.replica, `the ${this.layout.owner}'s knowledge`);
-    return { generation, replica, ids, deletedAt, deltas: 0, isClosed: false };
+    return { generation, replica, ids, emptied, deletedAt, deltas: 0, isClosed: false };
   }
+
+  /** Advances `head` by the content of its next record. */
+  protected addDelta(head: Head, content: Uint8Array): void {
+    const { id, knowledge, deletedAt, closes } = this.parse(
+      content,
+      head.generation,
+      head.deltas + 1,
+    ) as Delta;
+    if (knowledge !== undefined) {
+      const delta = decodeKnowledge(knowledge, 'the delta');
+      head.replica.merge(delta, Infinity, () => false);
+      if (this.layout.owner === 'tenant') noteEmptied(head, delta);
+    }
+    if (deletedAt !== undefined) {
+      // The context stays, so that no number of a write is used twice.
+      head.replica.knowledge.crdts.clear();
+      head.emptied = [];
+    }
+    head.deletedAt = deletedAt ?? head.deletedAt;
+    head.ids = [...head.ids, id].slice(-IDS_KEPT);
+    head.deltas += 1;
+    head.isClosed = closes === true;
+  }
+
+  /** Runs after a write of a snapshot or a delta. `id`: the last write that the stored record has. */
+  protected async onRecord(_name: string, _bytes: number, _id: string | undefined): Promise<void> {}
 
   private emptySnapshot(): Snapshot {
     return { replica: ReplicaState.create(this.layout.owner).toJSON(), ids: [] };
@@ -349,11 +389,10 @@ export abstract class DeltaStore {
     }
   }
 
-  protected async recall<Value>(generation: number, number: number): Promise<Value | undefined> {
+  private parse(content: Uint8Array, generation: number, number: number): unknown {
     const name = this.dataName(generation, number);
-    const content = await this.artifacts.recall(name);
     try {
-      return content && fromRecord<Value>(content);
+      return fromRecord(content);
     } catch {
       // The parser's message would quote the values.
       const what = this.layout.owner === 'user' ? 'memory' : 'knowledge';
@@ -372,12 +411,12 @@ export abstract class DeltaStore {
     return `${this.folder}/data/${generation}`;
   }
 
-  private dataName(generation: number, number: number): string {
+  protected dataName(generation: number, number: number): string {
     return `${this.dataFolder(generation)}/${number}`;
   }
 }
 
-function hashId(id: string): string {
+export function hashId(id: string): string {
   return digest(id, 12);
 }
 
@@ -385,17 +424,19 @@ function versionOf({ replica, deletedAt }: Head): UserVersion {
   return { lastWrite: replica.lastWrite, ...omitUndefined({ deletedAt }) };
 }
 
-function toSnapshot({ replica, ids, deletedAt }: Head): Snapshot {
-  return { replica: replica.toJSON(), ids, ...omitUndefined({ deletedAt }) };
+function toSnapshot({ replica, ids, emptied, deletedAt }: Head): Snapshot {
+  return {
+    replica: replica.toJSON(),
+    ids,
+    ...(emptied.length > 0 && { emptied }),
+    ...omitUndefined({ deletedAt }),
+  };
 }
 
-function addDelta(head: Head, { id, knowledge, deletedAt, closes }: Delta): void {
-  if (knowledge !== undefined)
-    head.replica.merge(decodeKnowledge(knowledge, 'the delta'), Infinity, () => false);
-  // The context stays, so that no number of a write is used twice.
-  if (deletedAt !== undefined) head.replica.knowledge.crdts.clear();
-  head.deletedAt = deletedAt ?? head.deletedAt;
-  head.ids = [...head.ids, id].slice(-IDS_KEPT);
-  head.deltas += 1;
-  head.isClosed = closes === true;
+function noteEmptied(head: Head, delta: Knowledge): void {
+  const emptied = places(delta).filter(({ name }) => !hasCollection(head.replica.knowledge, name));
+  if (emptied.length === 0) return;
+  head.emptied = [...new Set([...head.emptied, ...emptied.map(({ name }) => hashId(name))])].slice(
+    -EMPTIED_KEPT,
+  );
 }

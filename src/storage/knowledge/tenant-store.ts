@@ -3,10 +3,12 @@
  *
  * 1. A step records only the version that it has read. So an old generation stays while a task refers to it: the record
  *    `data/G/readers/TASK` names that task, and is deleted with it. `prune-tenant-versions.ts` removes the other generations.
- * 2. A process caches the latest versions, so a read fetches only the new deltas.
+ * 2. A process caches the versions, so a read fetches only the new deltas. Steps and saves share a version, and hold only
+ *    their own changes.
+ * 3. Next to a large record `data/G/N`, the record `data/G/N.id` has the id of its last write.
  */
 import { copyCollections } from '../../core/crdt/copy-collections';
-import type { Knowledge } from '../../core/crdt/knowledge';
+import { type Knowledge, hasCollection } from '../../core/crdt/knowledge';
 import { type KnowledgeJson, encodeKnowledge } from '../../core/crdt/knowledge-json';
 import type { ReplicaState } from '../../core/crdt/replica';
 import { knowledgeBytes } from '../../core/crdt/replicas/knowledge-bytes';
@@ -17,25 +19,34 @@ import type { UserVersion } from '../../core/task/step-changes';
 import { boundaryOf } from '../../core/task/tenant-boundary';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { digest } from '../../util/digest';
-import { scaleToHeap } from '../../util/scale-to-heap';
 import type { ArtifactStore } from '../artifact-store';
 import { type Owner, linkToOwner, ownerFolder } from '../owner-folder';
 import { toRecord } from '../records/record-list';
-import { type Delta, DeltaStore, type Head, type MakeChange, type Write } from './delta-store';
+import { type Delta, DeltaStore, type Head, type MakeChange, type Write, hashId } from './delta-store';
+import {
+  type CachedGeneration,
+  type CachedVersion,
+  findGeneration,
+  forgetGeneration,
+  keepGeneration,
+} from './generation-cache';
 import type { Receipt } from './receipts';
 
 const DELTAS_PER_GENERATION = 64;
 /** A version is `generation * VERSIONS_PER_GENERATION + deltas`. Records store versions, so never change it. */
 const VERSIONS_PER_GENERATION = 1000;
-const CACHE_MAXIMUM_BYTES = scaleToHeap(64 * 1024 * 1024);
-/** Size of a cached version without its knowledge. */
-const ENTRY_BYTES = 8 * 1024;
+const LARGE_RECORD_BYTES = 32 * 1024;
 
-/** The versions that this process has read last, by folder and version. Their replicas never change. */
-const cache = new Map<string, { readonly head: Readonly<Head>; readonly bytes: number }>();
-let cachedBytes = 0;
+/** The running loads of generations that are not cached, by folder. */
+const loads = new Map<string, Promise<unknown>>();
 /** The end of this process's last write, by folder. Parallel writes would only compete for the same number. */
 const lastWrites = new Map<string, Promise<unknown>>();
+
+/** A cached version, with its generation. */
+interface Read {
+  readonly head: Readonly<Head>;
+  readonly versions: CachedGeneration;
+}
 
 export interface TenantWrite extends Write {
   /** Changes a copy of the knowledge, and returns the delta. Runs for each try, and only the last one takes effect. */
@@ -51,13 +62,21 @@ export function tenantsFolder(team: Team | undefined): string {
   return `tenant-knowledge/${digest(`${team?.namespace}\n${team?.cadre}`, 32)}`;
 }
 
+/** Returns the name of the receipt for the copy of the team's entries under `name` to the tenant in `folder`. */
+export function migrationOf(folder: string, name: string): string {
+  return `${folder}/migrations/${digest(name, 32)}`;
+}
+
 export class TenantStore extends DeltaStore {
+  /** Also keeps its generation in the cache while a step uses this store. */
+  private lastRead: Read | undefined;
+
   constructor(
     artifacts: ArtifactStore,
     team: Team | undefined,
     private readonly tenant: string,
+    folder = `${tenantsFolder(team)}/${digest(boundaryOf({ tenant }), 32)}`,
   ) {
-    const folder = `${tenantsFolder(team)}/${digest(boundaryOf({ tenant }), 32)}`;
     super(artifacts, { folder, owner: 'tenant', deltasPerGeneration: DELTAS_PER_GENERATION });
   }
 
@@ -83,12 +102,22 @@ export class TenantStore extends DeltaStore {
     return head !== undefined && numberOf(head) === version ? head.replica : (await this.read()).replica;
   }
 
+  /** Returns true if the tenant has entries under `name`, or has removed its last one. */
+  async hasName(name: string): Promise<boolean> {
+    return hasCollection((await this.read()).replica.knowledge, name) || this.hadEmptied(name);
+  }
+
+  /** Returns true if the tenant had removed its last entry under `name` in the version that was read last. */
+  hadEmptied(name: string): boolean {
+    return this.lastRead?.head.emptied.includes(hashId(name)) === true;
+  }
+
   /** Applies a change once. Throws KnowledgeFull if it enlarges the knowledge beyond the limit, and ArtifactsUnavailable. */
   async write({ change, describe, refusals = [], ...write }: TenantWrite): Promise<void> {
     await this.append(write, (head, hasTried) => {
       try {
+        const before = knowledgeBytes(head.replica.knowledge);
         const replica = head.replica.copy(head.replica.id);
-        const before = knowledgeBytes(replica.knowledge);
         const delta = change(replica, hasTried);
         if (delta.context.size === 0) return {};
         this.checkSize(before, knowledgeBytes(replica.knowledge));
@@ -104,7 +133,7 @@ export class TenantStore extends DeltaStore {
   copyFromTeam(knowledge: Knowledge, name: string): Promise<void> {
     return this.write({
       id: `migrate\n${name}`,
-      receipt: `${this.folder}/migrations/${digest(name, 32)}`,
+      receipt: migrationOf(this.folder, name),
       change: (replica) => copyCollections(knowledge, name, replica, Date.now()),
     });
   }
@@ -143,27 +172,92 @@ export class TenantStore extends DeltaStore {
     return Promise.resolve();
   }
 
-  protected override async readGeneration(generation: number, deltas?: number): Promise<Head | undefined> {
-    const head = await super.readGeneration(generation, deltas);
-    if (head !== undefined && head.deltas > 0) keep(this.cacheKey(head), head);
-    return head;
+  /** A reader checks its cache with this small record, instead of fetching a large one again. */
+  protected override async onRecord(name: string, bytes: number, id: string | undefined): Promise<void> {
+    if (bytes > LARGE_RECORD_BYTES && id !== undefined)
+      await this.artifacts.record(`${name}.id`, toRecord(id));
   }
 
-  protected override async readStart(generation: number, deltas: number): Promise<Head | undefined> {
-    for (let number = Math.min(deltas, DELTAS_PER_GENERATION); number > 0; number -= 1) {
-      const key = this.cacheKey({ generation, deltas: number });
-      const { head } = cache.get(key) ?? {};
-      if (head === undefined) continue;
-      // The store may have been restored or emptied, or be another one with the same names.
-      if ((await this.recall<Delta>(generation, number))?.id === head.ids.at(-1)) return copyHead(head);
-      forget(key);
+  /** Reads at most `deltas` deltas. The result holds only its own changes to the cached version. */
+  protected override async readGeneration(generation: number, deltas = Infinity): Promise<Head | undefined> {
+    const read = await this.readCached(generation, deltas);
+    this.lastRead = read;
+    return read && layerHead(read.head);
+  }
+
+  private async readCached(generation: number, deltas: number): Promise<Read | undefined> {
+    const folder = this.dataFolder(generation);
+    for (;;) {
+      const versions = findGeneration(folder);
+      if (versions !== undefined) {
+        const known = versions[Math.min(deltas, versions.length - 1)] as CachedVersion;
+        const read = (await this.isStored(known))
+          ? await this.advance(versions, known.head, deltas)
+          : undefined;
+        if (read !== undefined) return read;
+        if (findGeneration(folder) === versions) forgetGeneration(folder);
+      } else if (loads.has(folder)) await loads.get(folder)?.catch(() => undefined);
+      else {
+        const loading = this.load(generation, deltas).finally(() => loads.delete(folder));
+        loads.set(folder, loading);
+        return loading;
+      }
     }
-    return super.readStart(generation, deltas);
   }
 
-  private cacheKey(head: Pick<Head, 'generation' | 'deltas'>): string {
-    return `${this.folder} ${numberOf(head)}`;
+  private async load(generation: number, deltas: number): Promise<Read | undefined> {
+    const first = (await this.continuePrevious(generation)) ?? toVersion(await this.readSnapshot(generation));
+    return first && this.advance([first], first.head, deltas);
   }
+
+  /** Returns the start of `generation` from the cached one before it. They then share their values. */
+  private async continuePrevious(generation: number): Promise<CachedVersion | undefined> {
+    if (findGeneration(this.dataFolder(generation - 1)) === undefined) return undefined;
+    // The snapshot does not depend on the earlier records, which may be damaged.
+    const end = (await this.readCached(generation - 1, Infinity).catch(() => undefined))?.head;
+    if (end?.isClosed !== true) return undefined;
+    const first = toVersion({
+      ...end,
+      generation,
+      replica: end.replica.flatten(),
+      deltas: 0,
+      isClosed: false,
+    });
+    return first && (await this.isStored(first)) ? first : undefined;
+  }
+
+  /** Reads the deltas after `known`, up to number `deltas`. Returns undefined if the cache has other ones. */
+  private async advance(versions: CachedGeneration, known: Head, deltas: number): Promise<Read | undefined> {
+    let head = known;
+    while (!head.isClosed && head.deltas < deltas) {
+      const content = await this.artifacts.recall(this.dataName(head.generation, head.deltas + 1));
+      if (content === undefined) break;
+      // A concurrent reader may have added the version.
+      const cached = versions[head.deltas + 1]?.head;
+      if (cached !== undefined && !namesLastWrite(content, cached)) return undefined;
+      head = cached ?? layerHead(head);
+      if (cached !== undefined) continue;
+      this.addDelta(head, content);
+      versions.push({ head, bytes: content.length });
+    }
+    keepGeneration(this.dataFolder(head.generation), versions);
+    return { head, versions };
+  }
+
+  /** The store may have been deleted, restored or emptied, or be another one with the same names. */
+  private async isStored({ head, bytes }: CachedVersion): Promise<boolean> {
+    if (numberOf(head) === 0) return true;
+    const name = this.dataName(head.generation, head.deltas);
+    const small = bytes > LARGE_RECORD_BYTES ? await this.artifacts.recall(`${name}.id`) : undefined;
+    const content = small ?? (await this.artifacts.recall(name));
+    return content !== undefined && namesLastWrite(content, head);
+  }
+}
+
+/** Returns true if a record has the id of the last write of `head`. It does not parse the record. */
+function namesLastWrite({ buffer, byteOffset, length }: Uint8Array, { ids }: Head): boolean {
+  const text = ids.length === 0 ? '"ids":[]' : JSON.stringify(ids.at(-1));
+  return Buffer.from(buffer, byteOffset, length).includes(text);
 }
 
 function numberOf({ generation, deltas }: Pick<Head, 'generation' | 'deltas'>): number {
@@ -174,26 +268,11 @@ function splitVersion(version: number): [generation: number, deltas: number] {
   return [Math.floor(version / VERSIONS_PER_GENERATION), version % VERSIONS_PER_GENERATION];
 }
 
-function copyHead(head: Readonly<Head>): Head {
-  return { ...head, replica: head.replica.copy(head.replica.id) };
+/** Measures the collections once, so that the layers above them know their sizes. */
+function toVersion(head: Head | undefined): CachedVersion | undefined {
+  return head && { head, bytes: knowledgeBytes(head.replica.knowledge) };
 }
 
-function keep(key: string, head: Head): void {
-  const known = cache.get(key);
-  const entry =
-    known !== undefined && known.head.ids.at(-1) === head.ids.at(-1)
-      ? known
-      : { head: copyHead(head), bytes: knowledgeBytes(head.replica.knowledge) + ENTRY_BYTES };
-  forget(key);
-  cache.set(key, entry);
-  cachedBytes += entry.bytes;
-  for (const oldest of cache.keys()) {
-    if (cachedBytes <= CACHE_MAXIMUM_BYTES) break;
-    forget(oldest);
-  }
-}
-
-function forget(key: string): void {
-  cachedBytes -= cache.get(key)?.bytes ?? 0;
-  cache.delete(key);
+function layerHead(head: Readonly<Head>): Head {
+  return { ...head, replica: head.replica.layer() };
 }

@@ -23,6 +23,7 @@ const stepOf = (operation: Operation) => ({
   operations: [operation],
   at: 0,
   saw: 0,
+  lastWrite: 0,
   startedAt: 1,
   user: 'ada',
 });
