@@ -116,6 +116,15 @@ export class SeenChanges {
     ];
   }
 
+  /** Returns true if a step or a caller has written under `name`, and not for a user. The entry may be gone again. */
+  hasWritten(name: string): boolean {
+    const { completed, callers, ofMap } = this.parts;
+    const isWrite = (change: Change): boolean =>
+      change.name === name && change.user === undefined && !isRemoval(change);
+    const authors = [...completed, ...callers.flatMap(({ chains }) => chains)];
+    return authors.some(({ changes }) => changes.some(isWrite)) || ofMap?.hasWritten(name) === true;
+  }
+
   /** Returns a copy of `saved` with the changes for `owner`, and with those of the `reader` itself. */
   applyTo(saved: ReplicaState, owner: Owner, reader?: Reader): ReplicaState {
     const { ofMap, order } = this.parts;

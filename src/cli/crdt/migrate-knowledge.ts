@@ -1,4 +1,4 @@
-/** `cadre knowledge --migrate`: previews and decides who gets the entries from before each tenant had its own knowledge. */
+/** `cadre knowledge --migrate`: previews and decides which tenants get the team's entries under a name. */
 import type { Command } from 'commander';
 import { EXIT } from '../../cli-kit/exit';
 import type { CommonFlags } from '../../cli-kit/options/connection-options';
@@ -20,7 +20,7 @@ export function withMigrateOptions(command: Command): Command {
     ...text.split(','),
   ];
   return command
-    .option('--migrate <name>', "decide which tenants get the team's earlier entries under this name")
+    .option('--migrate <name>', "decide which tenants get the team's entries under this name")
     .option('--to <tenants>', 'make --migrate copy them to these tenants, separated by commas', collect)
     .option(
       '--keep',

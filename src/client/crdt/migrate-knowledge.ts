@@ -1,4 +1,4 @@
-/** Decides who gets the entries from before each tenant had its own knowledge, and continues the tasks that wait for that. */
+/** Decides which tenants get the team's entries under a name, and continues the tasks that wait for that. */
 import { type CollectionSize, measureCollection } from '../../core/crdt/knowledge-size';
 import { knownPlaces } from '../../core/crdt/replicas/members';
 import { isWaitForName } from '../../core/crdt/tenant-knowledge';

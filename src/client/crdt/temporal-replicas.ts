@@ -107,6 +107,9 @@ export class TemporalReplicas implements Replicas {
   private readonly followed = new Map<Member, FollowedReplica>();
   private readonly views = new FreshReads((member) => this.unlessMissing(this.follow(member).read()));
   private readonly earlierNames = new FreshReads(() => this.readEarlierNames());
+  private readonly names = new FreshReads(async () =>
+    selectEarlierNames(await this.readKnownReplicas(), Infinity),
+  );
   private nextUpgradeCheck = 0;
 
   /** `seeds`: the replicas that the team may have. `sharedNames`: the names that all tenants share. */
@@ -240,11 +243,14 @@ export class TemporalReplicas implements Replicas {
 
   /**
    * Returns the same knowledge as {@link read}, but starts and changes no replica. `isRunning` is false if `member`
-   * does not run. The knowledge is then that of the others.
+   * does not run. The knowledge is then that of the others. `members`: the replicas that may run. Default: a new list.
    */
-  async readMerged(member: Member): Promise<KnowledgePart & { readonly isRunning: boolean }> {
+  async readMerged(
+    member: Member,
+    members?: readonly Member[],
+  ): Promise<KnowledgePart & { readonly isRunning: boolean }> {
     const found = await this.look(member);
-    const running = await this.membership.findRunning([member, ...(await this.members())]);
+    const running = await this.membership.findRunning([member, ...(members ?? (await this.members()))]);
     // The server's list may lack a new replica. Before its first save, that one has contacted this replica.
     const contact = running.find(({ isStandby }) => !isStandby) ?? running[0];
     const { state, senders = [] } = (contact && (await this.project(contact.member))) ?? {};
@@ -262,6 +268,20 @@ export class TemporalReplicas implements Replicas {
     return decodeKnowledge((await this.readMerged(member)).delta, 'the knowledge');
   }
 
+  /** Like {@link readAll}, but a worker uses its cached list, because the server allows few lists per second. */
+  private async readKnownReplicas(): Promise<Knowledge> {
+    if (this.seeds.length === 0) return this.readAll();
+    const running = (await this.membership.findRunning(await this.listedTeam.read())).map(
+      (one) => one.member,
+    );
+    if (running[0] === undefined) return noKnowledge('all');
+    return decodeKnowledge((await this.readMerged(running[0], running)).delta, 'the knowledge');
+  }
+
+  listNames(): Promise<readonly string[]> {
+    return this.names.read(this.cadre);
+  }
+
   findEarlierNames(): Promise<FoundNames> {
     return this.earlierNames.read(this.cadre);
   }
@@ -269,7 +289,10 @@ export class TemporalReplicas implements Replicas {
   /** Reads the end of the upgrade before the knowledge, so a complete list has all that earlier workers have saved. */
   private async readEarlierNames(): Promise<FoundNames> {
     const endedAt = this.usesRecord ? await this.readEndOfUpgrade() : undefined;
-    const found = endedAt === undefined ? [] : selectEarlierNames(await this.readAll(), endedAt);
+    if (endedAt === undefined) return { found: [], isComplete: true };
+    // A complete result is stored for good, so it needs a new list.
+    const knowledge = await (endedAt === Infinity ? this.readKnownReplicas() : this.readAll());
+    const found = selectEarlierNames(knowledge, endedAt);
     return endedAt === Infinity ? { found } : { found, isComplete: true };
   }
 

@@ -79,7 +79,21 @@ export function notMigrated(name: string, tenant: string): CadreError {
   );
 }
 
-/** Returns true if `failure` is the result of {@link notMigrated} for `name`, and for one of `tenants` if there are any. */
+export function copiedMeanwhile(name: string, tenant: string): CadreError {
+  return new CadreError(
+    'KnowledgeNotMigrated',
+    `The team's entries under ${JSON.stringify(name)} were copied to the tenant "${tenant}" while this step ran. Run \`cadre retry\` to read them`,
+  );
+}
+
+export function notShared(name: string, tenant: string): CadreError {
+  return new CadreError(
+    'KnowledgeNotMigrated',
+    `The team's knowledge has entries under ${JSON.stringify(name)}, but the tenant "${tenant}" would read an empty collection. If tenants need these entries, add the name to the team's \`sharedKnowledge\`, and run \`cadre retry\`. If each tenant has its own, run \`cadre knowledge --migrate ${JSON.stringify(name)} --keep --yes\``,
+  );
+}
+
+/** Returns true if `failure` is the result of {@link notMigrated} or {@link notShared} for `name`, and for one of `tenants` if there are any. */
 export function isWaitForName(
   { type, message }: FailureInfo,
   name: string,

@@ -1,6 +1,6 @@
 /**
  * The names under which the team's knowledge has entries from before each tenant had its own knowledge. Those entries
- * may belong to any tenant, so a person decides who gets them.
+ * may belong to any tenant, so a person decides who gets them. The decisions also apply to `team-only-names.ts`.
  */
 import type { FoundNames, Replicas } from '../../core/crdt/replicas/replicas';
 import type { ArtifactStore } from '../artifact-store';
@@ -13,7 +13,15 @@ import { tenantsFolder } from './tenant-store';
  */
 type Entry = FoundNames | { readonly migrated: string; readonly to: readonly string[] };
 
-export type TeamNames = Pick<Replicas, 'team' | 'sharedNames' | 'findEarlierNames'>;
+export type TeamNames = Pick<Replicas, 'team' | 'sharedNames' | 'findEarlierNames' | 'listNames'>;
+
+/** The decisions of a person that apply to one tenant. */
+export interface Decisions {
+  /** The names whose entries the tenant has got. */
+  readonly copied: readonly string[];
+  /** The names whose entries stay with the team. */
+  readonly kept: readonly string[];
+}
 
 /** Its methods must not run in parallel. */
 export class EarlierNames {
@@ -31,13 +39,29 @@ export class EarlierNames {
    * those for which any tenant can still wait. `dryRun`: stores nothing.
    */
   async listUndecided({ tenant, dryRun = false }: { tenant?: string; dryRun?: boolean }): Promise<string[]> {
-    const entries = await this.read(dryRun);
+    return this.selectUndecided(await this.read(dryRun), tenant);
+  }
+
+  /** Returns the results of {@link listUndecided} and {@link readDecisions} at one moment. */
+  async describeTenant(tenant: string): Promise<{ undecided: string[]; copied: readonly string[] }> {
+    const entries = await this.read();
+    return {
+      undecided: this.selectUndecided(entries, tenant),
+      copied: selectDecisions(entries, tenant).copied,
+    };
+  }
+
+  private selectUndecided(entries: readonly Entry[], tenant: string | undefined): string[] {
     const applies = (to: readonly string[]): boolean => to.length === 0 || to.some((one) => one === tenant);
     const decided = entries.flatMap((entry) =>
       'migrated' in entry && applies(entry.to) ? [entry.migrated] : [],
     );
     const settled = new Set([...decided, ...(this.source.sharedNames ?? [])]);
     return listFound(entries).filter((name) => !settled.has(name));
+  }
+
+  async readDecisions(tenant: string): Promise<Decisions> {
+    return selectDecisions(await this.entries.read(), tenant);
   }
 
   /** Returns the tenants that have a copy of the entries under `name`. */
@@ -72,6 +96,14 @@ export class EarlierNames {
   private async append(entry: Entry): Promise<void> {
     await this.entries.add(entry, (other) => JSON.stringify(other) === JSON.stringify(entry));
   }
+}
+
+function selectDecisions(entries: readonly Entry[], tenant: string): Decisions {
+  const decisions = entries.filter((entry) => 'migrated' in entry);
+  return {
+    copied: decisions.filter(({ to }) => to.includes(tenant)).map(({ migrated }) => migrated),
+    kept: decisions.filter(({ to }) => to.length === 0).map(({ migrated }) => migrated),
+  };
 }
 
 function listFound(entries: readonly Entry[]): string[] {

@@ -1,7 +1,9 @@
 // The knowledge of tenants on a real server. `causes.system.test.ts` has the causal order, and `test/released` has earlier tasks.
+import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { type AgentContext, ApplicationFailure, defineAgent, defineTask } from '../../../src';
 import { checkUnmigratedNames } from '../../../src/cli/commands/doctor/knowledge';
+import { TemporalReplicas } from '../../../src/client/crdt/temporal-replicas';
 import { TemporalRowTasks } from '../../../src/features/batch/client/temporal-row-tasks';
 import { Replica } from '../../../src/knowledge';
 import { agent } from '../../support/agents';
@@ -41,6 +43,7 @@ const voting = defineTask({
   run: ({ ballot }, { call }) => call([writer, capped], ballot, { choices: ['yes', 'no'] }),
 });
 
+const sharedKnowledge = ['catalog'];
 const home = new TemporaryFolder();
 let cadre: ServerCadre;
 let cli: HostedCli;
@@ -81,7 +84,7 @@ async function addEarlierEntries(): Promise<void> {
 
 beforeAll(async () => {
   const tasks = [work, hidden, voting] as never;
-  cadre = await startServerCadre([writer, capped, aggregator], { tasks, sharedKnowledge: ['catalog'] });
+  cadre = await startServerCadre([writer, capped, aggregator], { tasks, sharedKnowledge });
   cli = new HostedCli(home, { TEMPORAL_ADDRESS: cadre.server.address, CADRE_ARTIFACTS: folder() });
   await addEarlierEntries();
   await until(async () => (await cadre.client.knowledge.listUnmigrated()).length > 0);
@@ -100,7 +103,7 @@ describe('entries from before the upgrade', () => {
     expect(addFinding.mock.calls).toMatchObject([
       [{ kind: 'warning', message: expect.stringMatching(/: "left", "paid", "sent", "total"$/) }],
     ]);
-    expect(await run('new', list('recent'))).toEqual([]);
+    expect(await run('new', add('recent', 'own'), list('recent'))).toEqual(['own']);
   });
 
   test('a step that reads them waits, even if it catches the error, and continues with their copy', async () => {
@@ -161,6 +164,19 @@ describe('entries from before the upgrade', () => {
     expect([await third.result(), await late.result()]).toEqual([[], []]);
   });
 
+  test("during an upgrade, a worker lists the team's replicas once for all its reads", async () => {
+    const { temporal } = cadre.client;
+    // A team without a record has not finished its upgrade.
+    const replicas = new TemporalReplicas(temporal, 'upgrading', ['writer']);
+    const lists = jest.spyOn(temporal.workflowService, 'listWorkflowExecutions');
+    expect(await replicas.findEarlierNames()).toEqual({ found: [] });
+    // A client keeps its own list for half a second.
+    await delay(600);
+    await Promise.all([replicas.findEarlierNames(), replicas.listNames()]);
+    expect(lists.mock.calls.filter(([{ query }]) => query?.includes('upgrading'))).toHaveLength(1);
+    lists.mockRestore();
+  });
+
   test('they can stay with the team', async () => {
     const task = await start('leaver', [list('left')], 'hidden');
     await waitForPerson(task.id);
@@ -193,6 +209,72 @@ describe('entries from before the upgrade', () => {
       return this.start(id, { ...state, row: { batch, range, row } }, ...rest);
     });
     expect(await readInRowTask()).toEqual(['after the upgrade']);
+  });
+});
+
+describe('a name that only the team has written', () => {
+  const remove =
+    (name: string, value: string): Act =>
+    ({ knowledge }) =>
+      knowledge.set(name).remove(value);
+  const fillTeam = (name: string) => run(undefined, add(name, 'lamp'));
+
+  async function startWaiting(tenant: string, act: Act, task?: string) {
+    const started = await start(tenant, [act], task);
+    const ended = started.result().then(() => 'completed');
+    expect(await Promise.race([waitForPerson(started.id), ended])).toMatchObject({
+      failure: { type: 'KnowledgeNotMigrated', message: expect.stringContaining('`sharedKnowledge`') },
+    });
+    return started;
+  }
+
+  test("a tenant's read waits, even if it catches the error, until --keep settles the name for all", async () => {
+    await fillTeam('recalled');
+    const isRecalled: Act = ({ knowledge }) =>
+      knowledge
+        .set('recalled')
+        .has('lamp')
+        .catch(() => 'caught');
+    const tasks = await Promise.all([
+      startWaiting('one', isRecalled),
+      startWaiting('two', isRecalled, 'hidden'),
+    ]);
+    await cli.json(['knowledge', '--migrate', 'recalled', '--keep', '--yes']);
+    expect(await Promise.all(tasks.map((task) => task.result()))).toEqual([false, false]);
+    expect(await run('three', isRecalled)).toBe(false);
+  });
+
+  test('the waiting step reads a copy, and other tenants still wait', async () => {
+    await fillTeam('banned');
+    const first = await startWaiting('one', list('banned'));
+    await cadre.client.knowledge.migrate('banned', { to: ['one'] });
+    expect(await first.result()).toEqual(['lamp']);
+    await (await startWaiting('two', list('banned'))).cancel();
+  });
+
+  test('the waiting step reads the entries once the name is shared', async () => {
+    await fillTeam('prices');
+    const task = await startWaiting('one', list('prices'));
+    sharedKnowledge.push('prices');
+    await task.resolve((await waitForPerson(task.id))?.step ?? '', 'retry', 'The name is shared');
+    expect(await task.result()).toEqual(['lamp']);
+  });
+
+  test('no read waits if this task or any tenant has written the name, even if the entry is gone', async () => {
+    await run(undefined, (context) => {
+      for (const name of ['own', 'earlier', 'other']) add(name, 'lamp')(context);
+    });
+    const inOneStep: Act = async (context) => {
+      add('own', 'x')(context);
+      await remove('own', 'x')(context);
+      return list('own')(context);
+    };
+    expect(await run('one', inOneStep, add('earlier', 'x'), remove('earlier', 'x'), list('earlier'))).toEqual(
+      [],
+    );
+    await run('one', add('other', 'x'));
+    await run('one', remove('other', 'x'));
+    expect(await run('two', list('other'), list('unknown'))).toEqual([]);
   });
 });
 

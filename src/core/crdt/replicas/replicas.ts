@@ -56,6 +56,8 @@ export interface Replicas {
   readonly sharedNames?: readonly string[] | undefined;
   /** Returns the names that had entries before each tenant had its own knowledge. Default: none. */
   findEarlierNames?: (() => Promise<FoundNames>) | undefined;
+  /** Returns the names under which the team has entries, without starting a replica. Default: none. */
+  listNames?: (() => Promise<readonly string[]>) | undefined;
   /** Sends a message to `member`, and starts it if necessary. A message with changes makes it join the gossip. */
   remember(member: Member, message: Remember): Promise<void>;
   /**

@@ -11,10 +11,19 @@ const READ_AGE_MAXIMUM = 1000;
  */
 export function withSharedReads(replicas: Replicas): Replicas & { refresh(): void } {
   const reads = new Map<Member, { read: ReturnType<Replicas['read']>; waitsUntil: number }>();
+  let names: Promise<readonly string[]> | undefined;
+  const listNames = async (): Promise<readonly string[]> => {
+    try {
+      return (await replicas.listNames?.()) ?? [];
+    } finally {
+      setTimeout(() => (names = undefined), READ_AGE_MAXIMUM).unref();
+    }
+  };
   return {
     team: replicas.team,
     sharedNames: replicas.sharedNames,
     findEarlierNames: replicas.findEarlierNames?.bind(replicas),
+    listNames: () => (names ??= listNames()),
     refresh: () => reads.clear(),
     confirm: (member, id) => replicas.confirm(member, id).finally(() => reads.clear()),
     catchUp: (member) => replicas.catchUp(member),
