@@ -189,7 +189,7 @@ export abstract class DeltaStore {
       const change = make(head, last !== undefined);
       const next = this.describeTry(head, change);
       if ((await tries?.tryAppend(next)) === false) {
-        // Another process has tried the same write in the meantime.
+        // Another process has tried the same write since the last read.
         last = (await tries?.read())?.at(-1);
         head = await this.readHead(head.generation);
         continue;

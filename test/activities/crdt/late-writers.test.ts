@@ -73,14 +73,14 @@ async function forEachPause(
     ) => Promise<void>,
   ) => Promise<void>,
 ): Promise<void> {
-  for (let pauseAt = 1, hasPaused = true; hasPaused; pauseAt += 1) {
+  for (let pauseAt = 1; ; pauseAt += 1) {
     const artifacts = new DeletingMemory();
+    let requests = 0;
     await test(artifacts, async (write, meanwhile) => {
-      let requests = 0;
       await write(artifacts.withPause(async () => (requests += 1) === pauseAt && meanwhile()));
-      hasPaused = requests >= pauseAt;
-      if (!hasPaused) await meanwhile();
+      if (requests < pauseAt) await meanwhile();
     });
+    if (requests < pauseAt) return;
   }
 }
 

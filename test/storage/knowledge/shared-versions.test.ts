@@ -102,7 +102,7 @@ test('concurrent reads of two stores with the same names get their own values', 
   expect(views.map(({ replica }) => replica.value('orSet', 'paid'))).toEqual([[], [0], [1]]);
 });
 
-test('layers and their copies equal replicas that share nothing', () => {
+test('layers and their copies equal replicas that share nothing', async () => {
   const anyChange = fc.record({
     action: fc.constantFrom('add', 'add', 'remove', 'remove', 'layer', 'flatten', 'copy'),
     pick: fc.nat(),
@@ -111,7 +111,7 @@ test('layers and their copies equal replicas that share nothing', () => {
   });
   const clone = (replica: ReplicaState): ReplicaState => ReplicaState.read(replica.toJSON());
   const describe = (replica: ReplicaState) => [replica.toJSON(), knowledgeBytes(replica.knowledge)];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyChange, { minLength: 20, maxLength: 40 }), (changes) => {
       type Pair = [layered: ReplicaState, plain: ReplicaState];
       const pairs: Pair[] = [[ReplicaState.create('x'), ReplicaState.create('x')]];
