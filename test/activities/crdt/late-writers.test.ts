@@ -6,7 +6,6 @@ import { noKnowledge } from '../../../src/core/crdt/knowledge';
 import { type Operation, ReplicaState } from '../../../src/core/crdt/replica';
 import type { Save } from '../../../src/core/crdt/saving/save-state';
 import type { ArtifactStore } from '../../../src/storage/artifact-store';
-import { DeltaStore } from '../../../src/storage/knowledge/delta-store';
 import { TenantStore } from '../../../src/storage/knowledge/tenant-store';
 import { UserStore } from '../../../src/storage/knowledge/user-store';
 import { DeletingMemory } from '../../storage/knowledge/deleting-memory';
@@ -17,6 +16,19 @@ const OPTIONS = { root: 'task/run', id: 'save', task: 'task' };
 const MANY = 330;
 const CREDIT: Operation = { type: 'pnCounter', name: 'credit', by: 100 };
 const VISIT: Operation = { type: 'gCounter', name: 'visits', by: 1 };
+
+const PROCESS = { saveForTenant, saveForUser, takeBackGroup };
+/** The frozen writer has its own modules, and so its own queues and caches. */
+let frozenProcess = PROCESS;
+jest.isolateModules(() => {
+  const modules = ['save-for-tenant', 'save', 'take-back'].map((name) =>
+    jest.requireActual(`../../../src/activities/crdt/${name}`),
+  );
+  frozenProcess = Object.assign({}, ...modules);
+});
+const frozenStores = new WeakSet<ArtifactStore>();
+const findProcess = (artifacts: ArtifactStore): typeof PROCESS =>
+  frozenStores.has(artifacts) ? frozenProcess : PROCESS;
 
 const depend = (artifacts: ArtifactStore) => ({ artifacts, replicas: { team: TEAM } }) as SaveDependencies;
 const stepOf = (operation: Operation) => ({
@@ -38,7 +50,12 @@ interface Owner {
 const tenant: Owner = {
   open: (artifacts) => new TenantStore(artifacts, TEAM, 'acme'),
   save: (artifacts, operation) =>
-    saveForTenant(depend(artifacts), 'acme', [{ decisions: [], operations: [operation] }], OPTIONS),
+    findProcess(artifacts).saveForTenant(
+      depend(artifacts),
+      'acme',
+      [{ decisions: [], operations: [operation] }],
+      OPTIONS,
+    ),
   write: (artifacts, id, operation) =>
     new TenantStore(artifacts, TEAM, 'acme').write({
       id,
@@ -47,16 +64,12 @@ const tenant: Owner = {
 };
 const user: Owner = {
   open: (artifacts) => new UserStore(artifacts, 'ada'),
-  save: (artifacts, operation) => saveForUser(artifacts, 'ada', [stepOf(operation)], OPTIONS),
+  save: (artifacts, operation) =>
+    findProcess(artifacts).saveForUser(artifacts, 'ada', [stepOf(operation)], OPTIONS),
   write: (artifacts, id, operation) =>
     new UserStore(artifacts, 'ada').write({ id, select: () => [stepOf(operation)] }),
 };
 
-// The writers are separate processes, so they do not wait in one queue.
-beforeEach(() => {
-  const append = Reflect.get(DeltaStore.prototype, 'append');
-  jest.spyOn(TenantStore.prototype as never, 'append').mockImplementation(append as never);
-});
 afterEach(() => jest.restoreAllMocks());
 
 async function writeMany(owner: Owner, artifacts: ArtifactStore, length = MANY): Promise<void> {
@@ -77,7 +90,9 @@ async function forEachPause(
     const artifacts = new DeletingMemory();
     let requests = 0;
     await test(artifacts, async (write, meanwhile) => {
-      await write(artifacts.withPause(async () => (requests += 1) === pauseAt && meanwhile()));
+      const store = artifacts.withPause(async () => (requests += 1) === pauseAt && meanwhile());
+      frozenStores.add(store);
+      await write(store);
       if (requests < pauseAt) await meanwhile();
     });
     if (requests < pauseAt) return;
@@ -90,7 +105,7 @@ describe.each([
 ])('the knowledge of a %s', (_name, owner) => {
   const readState = async (artifacts: ArtifactStore) => (await owner.open(artifacts).read()).replica;
   const undo = (artifacts: ArtifactStore, saves: readonly Save[]) =>
-    takeBackGroup(depend(artifacts), saves, { task: 'task', isSent: false });
+    findProcess(artifacts).takeBackGroup(depend(artifacts), saves, { task: 'task', isSent: false });
 
   test.each([CREDIT, { type: 'gCounter', name: 'credit', by: 100 } as const])(
     'a frozen save of a $type counts once after hundreds of other saves',
