@@ -184,7 +184,12 @@ test('a team that starts with worker versions has no earlier names, also after a
     await addInvoice(Date.now(), buildId);
   }
   await addInvoice(Date.now());
-  expect(await (await startForTenant()).result()).toEqual([]);
+  await startForTenant();
+  // The task waits because only the team has written the name, and not because of an upgrade.
+  await until(async () => (await stage.client().inbox()).length > 0);
+  expect(await stage.client().inbox()).toMatchObject([
+    { failure: { message: expect.stringContaining('`sharedKnowledge`') } },
+  ]);
   expect(await stage.client().knowledge.listUnmigrated()).toEqual([]);
 });
 
