@@ -5,8 +5,17 @@ import { findEffectOutcome } from '../../core/delegation/classify-call';
 import { type StepEffect, type EffectUndo, findStepEffect } from '../../core/delegation/step-effect';
 import { listWorkOfTask } from '../../core/delegation/task-work';
 import type { WorkSource } from '../../core/delegation/types';
-import { type TaskState, actorOf, planStep, rootOfStep, stepState } from '../../core/event-log/state';
+import {
+  type TaskState,
+  actorOf,
+  isOpen,
+  isUnwinding,
+  planStep,
+  rootOfStep,
+  stepState,
+} from '../../core/event-log/state';
 import { isToolAgentName } from '../../core/naming/tool-agent';
+import { isCancelling } from '../../core/saga/failed-undos';
 import type { Step } from '../../core/task/plan';
 import { assertNever } from '../../core/values/json';
 import { type CallEntry, CallJournal } from '../../storage/calls/call-journal';
@@ -92,8 +101,11 @@ async function readEffects(
   // A compensation undoes the calls of its step, and the step of a tool makes none.
   if (source.fate !== undefined && whole?.undo !== 'none' && whole?.undo !== 'pivot') return effects;
   if (isToolAgentName(agent)) return effects;
-  // The records of a waiting step are from the task that this one resumes, and count among its effects.
-  const isWaiting = agent === actorOf(state, step) && stepState(state, step.id).kind === 'waiting';
+  // The records of a waiting step are from the task that this one resumes, and count among its effects. But a step
+  // also waits after the end of its task has withdrawn its question.
+  const isEnding = !isOpen(state.phase) || isCancelling(state) || isUnwinding(state);
+  const isWaiting =
+    !isEnding && agent === actorOf(state, step) && stepState(state, step.id).kind === 'waiting';
   if (!everyCall && (isWaiting || source.action === undefined)) return effects;
   const journal = await openJournalOf(state, step, calls, agent);
   for (const { entry, target, outcome: called } of await readWrites(journal, agent)) {

@@ -185,3 +185,15 @@ test.each([
   const writes = await readWrites(new CallJournal(artifacts, action, 'clerk'), 'clerk');
   expect(writes.map(({ outcome }) => outcome.kind)).toEqual([kind]);
 });
+
+test('a write counts as an effect after a stop has withdrawn the question of its step', async () => {
+  await readAll({ result: { output: 'paid' } });
+  const stopped: TaskState = {
+    ...state,
+    phase: { kind: 'cancelled' },
+    steps: { ...state.steps, clerk: { kind: 'waiting' } },
+    attempted: { clerk: true },
+  };
+  const { standing } = await describeEffects(stopped, [], new FileArtifactStore(folder.path));
+  expect(standing).toEqual(['wire']);
+});
