@@ -110,6 +110,10 @@ const team = defineTeam({
         refund: { ...described, run: () => 'ok', allowWritesAfterUntrusted: true },
       },
     }),
+    agent('repeater', { tools: { refund: { ...described, run: () => 'ok' } } }),
+    agent('cautious', {
+      tools: { look: { ...tools.look, trusted: false }, refund: { ...described, run: () => 'ok' } },
+    }),
     agent('plain', { model: GPT, reasoningEffort: 'low' }),
     agent('clerk', { tools, maxSteps: 40 }),
     agent('typed', { tools, output: input, model: GPT }),
@@ -577,6 +581,20 @@ describe('a change that an equal answer does not show', () => {
     expect(await listUntried(await record('reading', 'use:look,refund'), local)).toEqual([
       expect.stringContaining('asks more often'),
     ]);
+  });
+
+  test.each([
+    ['repeater', 'use:refund,refund,refund', 'no'],
+    ['cautious', 'use:look,refund,refund', 'always'],
+  ])('is not reported for the questions of %s, whose rights are unchanged', async (name, text, answer) => {
+    const task = await cadre.client.start(`ask-${name}`, text, SCOPE);
+    for await (const part of task.parts())
+      if (part.type === 'question') await task.answer(part.step, answer, { hash: part.hash });
+    expect(await listUntried(task.id)).toEqual([]);
+    const asking = agent(name, {
+      tools: { ...tools, refund: { ...described, run: () => 'ok', approval: true } },
+    });
+    expect(await listUntried(task.id, [asking])).toContainEqual(expect.stringContaining('asks more often'));
   });
 
   test('is reported for the `prompt` of a turn, and next to a random id', async () => {

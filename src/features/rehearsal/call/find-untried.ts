@@ -4,11 +4,13 @@ import { deepCopy } from '../../../core/values/deep-copy';
 import { canonicalJson, isRecord, parseJson, valueAt } from '../../../core/values/json';
 import { agentOf, planStep, stepState } from '../../../core/event-log/state';
 import { aiSdk } from '../../../models/ai-sdk';
+import { hasDoubt } from '../../../models/gate/doubt-notes';
 import { decideCall } from '../../../models/gate/gate';
+import type { Terms } from '../../../models/gate/types';
 import type { Answer } from '../../../models/loop/conversation-options';
 import { hashSettings } from '../../../models/loop/request-settings';
 import { classifyRules, listOwnRules } from '../../../models/tools/plan-call';
-import type { AiTool } from '../../../models/tools/tool-types';
+import type { AiTool, ToolRights } from '../../../models/tools/tool-types';
 import { load } from '../../../storage/stored-values';
 import type { BegunTool } from '../../../storage/transcript/entries';
 import { withoutMarks } from '../../../util/untrusted';
@@ -160,7 +162,7 @@ async function checkRights(
   const own = listOwnRules(rights, typeof needsApproval === 'function' ? () => true : needsApproval);
   const { trust } = await step.readConversation(call.entry);
   const hasRead = (use.cause ?? trust.read ?? trust.known) !== undefined || trust.nextFromAgents;
-  const { asks } = decideCall({
+  const terms = decideCall({
     kind: 'tool',
     name,
     rights,
@@ -169,10 +171,31 @@ async function checkRights(
     untrusted: hasRead ? { cause: 'recorded text', origin: undefined } : undefined,
     replaced: use.mayRepeat && { hasResult: false },
   }).terms;
-  if (asks !== use.asks)
-    return `The rights of ${name} have changed: it asks ${use.asks === 'always' || !asks ? 'less' : 'more'} often for approval`;
+  const change = compareQuestions(use, terms, { rights, mayBeAllowed: hasOfferedAlways(step, name) });
+  if (change !== undefined) return `The rights of ${name} have changed: it asks ${change} often for approval`;
   const isExclusive = rights.effect !== 'read' || own.length > 0;
   return isExclusive === (use.exclusive ?? false) ? undefined : `\`effect\` of ${name} has changed`;
+}
+
+/** Compares only the reasons that follow from a tool's rights. The others follow from earlier calls and answers. */
+function compareQuestions(
+  recorded: Terms,
+  today: Terms,
+  { rights, mayBeAllowed }: { readonly rights: ToolRights; readonly mayBeAllowed: boolean },
+): 'less' | 'more' | undefined {
+  if (recorded.asks === today.asks) return undefined;
+  // Only its address makes a read ask after untrusted text.
+  const isOfAddress = recorded.cause !== undefined && (recorded.isRead || !recorded.exclusive);
+  const isOfRun = (recorded.repeats && !rights.repeatable) || hasDoubt(recorded) || isOfAddress;
+  if (!isOfRun && !(mayBeAllowed && recorded.asks === undefined))
+    return recorded.asks === 'always' || !today.asks ? 'less' : 'more';
+  if (recorded.hasApproval === today.hasApproval) return undefined;
+  return recorded.hasApproval ? 'less' : 'more';
+}
+
+/** Returns true if a question of the step has offered the answer `always` for the tool. */
+function hasOfferedAlways({ journal }: CheckedCall['step'], tool: string): boolean {
+  return journal.begun.some(({ name, use }) => name === tool && use?.scope !== undefined);
 }
 
 /** Checks the answer that has completed the step. */
