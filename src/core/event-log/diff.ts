@@ -2,7 +2,8 @@
  * Compares two states of a task, or two logs. Only plans, decisions and outputs count. Times, runs, workers,
  * attempts, terms and the order of concurrent work are ignored.
  */
-import { isRecord } from '../values/json';
+import { isRecord, valueAt } from '../values/json';
+import { isToolAgentName } from '../naming/tool-agent';
 import type { Plan, Step } from '../task/plan';
 import type { StackEntry } from '../saga/compensation-stack';
 import type { TaskEvent, TaskEventType } from './event';
@@ -80,7 +81,8 @@ export function firstDivergence(
   second: readonly LoggedTaskEvent[],
 ): Divergence | undefined {
   const known = knownOf([first, second]);
-  const [ours, theirs] = [partsOf(first, known), partsOf(second, known)];
+  const guarded = listGuarded([first, second]);
+  const [ours, theirs] = [partsOf(first, known, guarded), partsOf(second, known, guarded)];
   const ended = [hasEnded(first), hasEnded(second)] as const;
   let found: Divergence | undefined;
   for (const part of new Set([...ours.keys(), ...theirs.keys()])) {
@@ -149,6 +151,7 @@ const PLAN = '/plan';
 function partsOf(
   events: readonly LoggedTaskEvent[],
   known: ReadonlySet<string>,
+  guarded: ReadonlySet<string>,
 ): ReadonlyMap<string, readonly PartContent[]> {
   const parts = new Map<string, PartContent[]>();
   for (const [index, event] of events.entries()) {
@@ -159,7 +162,7 @@ function partsOf(
     for (const call of callsIn(event, index)) if (!known.has(call.id)) add(call.id, { ...commonCall(call) });
     const all = index === 0 ? opening(event) : [event];
     for (const one of all.map((each) => withoutReasons(each, known))) {
-      const saying = isUnknownTo(one, known) ? undefined : contentOf(one);
+      const saying = isUnknownTo(one, known) || isOfGuard(one, guarded) ? undefined : contentOf(one);
       if (saying !== undefined) add(saying.part, saying.says);
     }
   }
@@ -173,9 +176,39 @@ function callsIn(event: TaskEvent, index: number): readonly Step[] {
   return (steps ?? []).filter(({ call }) => call !== undefined && !call.spare);
 }
 
-/** Returns a step without the end of its wait and its place among the results, which depend on timing. */
+/**
+ * Returns a step without the end of its wait and its place among the results, which depend on timing. A fork may add
+ * an approval to a call, so only the events of a call's approval count.
+ */
 function commonCall({ call, wait: _wait, ...step }: Step): Step & { readonly calledBy?: string } {
-  return { ...step, ...omitUndefined({ calledBy: call?.by }) };
+  if (call === undefined) return step;
+  const { approval: _approval, ...rest } = step;
+  return { ...withoutToolCallId(rest), calledBy: call.by };
+}
+
+/** Returns the step of a tool without the id of the model's call, and any other step unchanged. */
+export function withoutToolCallId(step: Step): Step {
+  const isOfTool = step.agent !== undefined && isToolAgentName(step.agent);
+  return isOfTool && step.input !== undefined ? { ...step, input: withoutCallId(step.input) } : step;
+}
+
+/** A provider gives each tool call a new id. */
+function withoutCallId(request: unknown): unknown {
+  if (!isRecord(request)) return request;
+  const { toolCallId: _id, ...rest } = request;
+  return rest;
+}
+
+/** Returns the calls before which one of the logs asks because they may repeat an effect. */
+function listGuarded(logs: readonly (readonly LoggedTaskEvent[])[]): ReadonlySet<string> {
+  const calls = logs.flatMap((events) => events.flatMap(callsIn));
+  return new Set(calls.flatMap(({ id, call }) => (call?.mayRepeat === undefined ? [] : id)));
+}
+
+/** Returns true for the question before a guarded call, and for its yes. They change nothing that the call does. */
+function isOfGuard(event: TaskEvent, guarded: ReadonlySet<string>): boolean {
+  if (event.type === 'approvalAnswered') return event.answer === 'yes' && guarded.has(event.step);
+  return event.type === 'approvalRequested' && guarded.has(event.step);
 }
 
 /** Returns true for an event before the completion of a step that one of the logs only knows as completed. */
@@ -220,7 +253,11 @@ function contentOf(event: TaskEvent): { part: string; says: PartContent['says'] 
   const values: Readonly<Record<string, unknown>> = { ...event };
   const says = Object.fromEntries(fields.map((field) => [field, withoutTiming(values[field])]));
   const plan = event.type === 'planned' ? { plan: planById(event.plan) } : {};
-  return { part: partOf(event), says: { type: event.type, ...says, ...plan } };
+  const about = event.type === 'questionAsked' ? valueAt(event.about, ['value']) : undefined;
+  // The hash of a tool's question covers the id of its call.
+  const request =
+    isRecord(about) && 'toolCallId' in about ? { hash: undefined, about: withoutCallId(about) } : {};
+  return { part: partOf(event), says: { type: event.type, ...says, ...plan, ...request } };
 }
 
 function partOf(event: TaskEvent): string {
