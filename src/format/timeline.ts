@@ -40,6 +40,7 @@ export function spanCost({ usage }: TimelineSpan): string {
 /** Returns how a span has ended. Empty if it completed cleanly. Leaves out an error that a nested span shows. */
 export function spanOutcome(span: TimelineSpan): string {
   const { kind, outcome, error, source, children } = span;
+  if (span.reused) return 'not run, got an earlier result';
   if (outcome === 'completed') return span.note ?? '';
   if (outcome === 'cancelled' && kind === 'tool') return 'refused';
   if (outcome === 'unfinished' && (kind === 'model' || kind === 'tool')) return 'no result';

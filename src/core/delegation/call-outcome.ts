@@ -39,8 +39,8 @@ export type CallOutcome =
       /** The beginning of the input as JSON, for the questions of later writes. */
       readonly shownInput?: string;
     } & Pick<Remains, 'key'>)
-  /** A person has said no to the call or to an equal one, or has stopped its step. */
-  | ({ readonly kind: 'denied' } & Remains)
+  /** A person has said no to the call or to an equal one, or has stopped its step (`isStopped`). */
+  | ({ readonly kind: 'denied'; readonly isStopped?: true } & Remains)
   /** No person has answered the call's question in time. */
   | { readonly kind: 'expired' }
   /** The call did not run, because an earlier write of its answer did not complete. */
@@ -153,6 +153,11 @@ export function isInDoubt(outcome: CallOutcome): boolean {
 /** Returns true if the call has got the result of an equal one. */
 export function isRepeat(outcome: CallOutcome): boolean {
   return outcome.kind === 'reused' && outcome.from === 'equalCall';
+}
+
+/** Returns true if a person has stopped the call's step. */
+export function wasStopped(outcome: CallOutcome): boolean {
+  return outcome.kind === 'denied' && outcome.isStopped === true;
 }
 
 /** Returns true if a person's no has kept the call from completing. It may have been the no to an earlier call. */

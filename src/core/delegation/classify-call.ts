@@ -108,7 +108,7 @@ export function findEffectOutcome(outcome: RecordedOutcome): EffectOutcome | und
 }
 
 /** Returns the word with which a list of calls marks this one. Undefined if it needs no mark. */
-export function labelOutcome(outcome: RecordedOutcome): 'refused' | 'failed' | undefined {
+export function labelOutcome(outcome: RecordedOutcome): 'refused' | 'failed' | 'reused' | undefined {
   switch (outcome.kind) {
     case 'denied':
     case 'expired':
@@ -117,10 +117,12 @@ export function labelOutcome(outcome: RecordedOutcome): 'refused' | 'failed' | u
     case 'failed':
     case 'unanswered':
       return 'failed';
+    case 'reused':
+      return 'reused';
+    case 'notRun':
+      return outcome.reason === 'limit' ? 'refused' : undefined;
     case 'completed':
     case 'returned':
-    case 'reused':
-    case 'notRun':
     case 'interrupted':
       return undefined;
     default:

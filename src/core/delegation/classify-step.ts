@@ -11,12 +11,16 @@ export type StepOutcome = Extract<
 
 /** Classifies a call that has run as a step: a delegate, or a tool with `compensate`. Returns undefined while it is open. */
 export function classifyStep(record: CallRecord): StepOutcome | undefined {
-  const { result, account, reports, noEffect, refused, hasOpenWork } = record;
+  const { result, account, reports, noEffect, refused, stopped, hasOpenWork } = record;
   if (result === undefined) return undefined;
   // A call has an account if anything in it has failed or was replaced.
   const leavesWork = account && account.stays.length + account.unknown.length > 0;
-  if ('failure' in result)
-    return { kind: refused ? 'denied' : 'failed', effect: leavesWork ? 'possible' : 'none' };
+  if ('failure' in result) {
+    const effect = leavesWork ? 'possible' : 'none';
+    return refused
+      ? { kind: 'denied', effect, ...(stopped && { isStopped: true }) }
+      : { kind: 'failed', effect };
+  }
   const isIdle = reports?.listed[0]?.idle === true || noEffect === true || leavesWork === false;
   if (hasOpenWork) return { kind: 'unfinished', isIdle, effect: 'none' };
   return { kind: isIdle ? 'idle' : 'completed' };

@@ -13,7 +13,13 @@ export type Doubt =
   | { readonly kind: 'cutOff'; readonly reason: CutOff }
   | { readonly kind: 'silent' | 'droppedCall' }
   | { readonly kind: 'handoffCircle'; readonly name: string }
-  | { readonly kind: 'failedCall' | 'refusedCall'; readonly name?: string; readonly mayBeRead?: true }
+  /** `isStopped`: a person has stopped the call after its start. */
+  | {
+      readonly kind: 'failedCall' | 'refusedCall';
+      readonly name?: string;
+      readonly mayBeRead?: true;
+      readonly isStopped?: true;
+    }
   /** `isLacking`: the agent has replaced one that had to call `name`, and cannot call it. */
   | { readonly kind: 'missingWork'; readonly name: string; readonly isLacking?: true }
   /** `isReplaced`: the work is that of a replaced agent. */
@@ -68,7 +74,7 @@ function describeDoubt(doubt: Doubt): string {
     case 'failedCall':
       return `had a call of ${doubt.name ?? 'an unknown tool'} that failed and never completed`;
     case 'refusedCall':
-      return `had a call of ${doubt.name ?? 'an unknown tool'} that was refused and never completed`;
+      return `had a call of ${doubt.name ?? 'an unknown tool'} that ${doubt.isStopped ? 'a person stopped' : 'was refused and never completed'}`;
     case 'missingWork':
       return doubt.isLacking
         ? `has replaced an agent that had to call ${doubt.name}, and cannot call it`

@@ -15,7 +15,13 @@ export const CALL_OUTCOMES = ['done', 'failed', 'refused'] as const;
 export type CountedOutcome = (typeof CALL_OUTCOMES)[number];
 
 /** The calls of one tool or delegate. `name` is absent for undeclared tools, and for those that do not fit into a report. */
-export type CallCount = { readonly name?: string } & { readonly [Outcome in CountedOutcome]?: number };
+export type CallCount = { readonly [Outcome in CountedOutcome]?: number } & {
+  readonly name?: string;
+  /** Number of the calls in `done` that did not run, and got an earlier result. Absent up to 0.8.0. */
+  readonly reused?: number;
+  /** Number of the calls in `refused` that a person has stopped. Absent up to 0.8.0. */
+  readonly stopped?: number;
+};
 
 /** The ending of a step that completed, but not cleanly. It has only declared names and counts. */
 export interface WorkReport {
@@ -69,7 +75,7 @@ export function addCounts(before: readonly CallCount[], added: readonly CallCoun
   const sums = new Map<string | undefined, CallCount>();
   for (const count of [...before, ...added]) {
     const sum = { ...omitUndefined({ name: count.name }), ...sums.get(count.name) };
-    for (const outcome of CALL_OUTCOMES) {
+    for (const outcome of [...CALL_OUTCOMES, 'reused', 'stopped'] as const) {
       if (count[outcome] !== undefined) sum[outcome] = (sum[outcome] ?? 0) + count[outcome];
     }
     sums.set(count.name, sum);

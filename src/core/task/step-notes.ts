@@ -3,8 +3,8 @@
  * The texts have only declared names and counts. The command line, the workbench and Temporal's Web UI share them.
  */
 import { callStep } from '../delegation/call-tree';
-import { formatCount, formatEndings } from '../delegation/report-line';
-import type { WorkReport } from '../delegation/work-report';
+import { formatEndings } from '../delegation/report-line';
+import type { CallCount, WorkReport } from '../delegation/work-report';
 import { displayAgent } from '../naming/display-names';
 import { isDismissed } from '../thread/dismissal';
 import { type Compensation, isLate } from '../saga/compensation-stack';
@@ -36,8 +36,16 @@ export function formatEnding(state: TaskState, step: string): string | undefined
 
 /** Returns a text such as `stopped at its step limit (search: 4 done; book: 1 failed)`. */
 export function formatWorkReport(report: WorkReport): string {
-  const counts = report.calls.map(formatCount).join('; ');
+  const counts = report.calls.map(formatOutcomes).join('; ');
   return counts === '' ? formatEndings(report) : `${formatEndings(report)} (${counts})`;
+}
+
+/** A model reads a reused call as done. A person needs to know how often the tool has run. */
+function formatOutcomes(count: CallCount): string {
+  const { name = 'other tools', done = 0, reused = 0, failed = 0, refused = 0, stopped = 0 } = count;
+  const numbers = { done: done - reused, reused, failed, refused: refused - stopped, stopped };
+  const shown = Object.entries(numbers).flatMap(([word, number]) => (number > 0 ? `${number} ${word}` : []));
+  return `${name}: ${shown.join(', ')}`;
 }
 
 /** Returns one note per replaced agent of the step, and one each for a stop, a late undo and an ending that was not clean. */

@@ -50,14 +50,15 @@ function addCall(step: DraftSpan, call: TimelineCall): void {
   const attempt = attemptOf(step, call);
   const { error, source } = kind === 'tool' && isRecord(result) ? result : ({} as Record<string, unknown>);
   const open = attempt.outcome === 'running' ? 'running' : 'unfinished';
-  const isRefused = kind === 'tool' && labelOutcome(classifyCall({ result })) === 'refused';
+  const label = kind === 'tool' ? labelOutcome(classifyCall({ result })) : undefined;
   attempt.children.push({
     kind,
     name,
     step: call.step,
-    outcome: result === undefined ? open : typeof error === 'string' ? 'failed' : 'completed',
+    outcome: result === undefined ? open : label === 'failed' ? 'failed' : 'completed',
     ...omitUndefined({ startedAt, duration, usage: usage && [usage] }),
-    ...(isRefused ? { outcome: 'cancelled' } : typeof error === 'string' && { error }),
+    ...(label === 'reused' && { reused: true }),
+    ...(label === 'refused' ? { outcome: 'cancelled' } : typeof error === 'string' && { error }),
     ...(typeof source === 'string' ? { source } : {}),
     children: [],
   });

@@ -11,6 +11,8 @@ export interface TimelineSpan extends SourceField {
   readonly agent?: string;
   /** `unfinished`: a call without a result, or work that was stopped or had not ended with its task. */
   readonly outcome: 'running' | 'completed' | 'failed' | 'cancelled' | 'unfinished';
+  /** Present if a completed tool call did not run, and has got an earlier result. */
+  readonly reused?: true;
   /** In ms since 1970. Absent for steps that ran in another task, and for calls that an earlier version recorded. */
   readonly startedAt?: number;
   /** In ms. Absent while the span runs, and if its end is not recorded. */

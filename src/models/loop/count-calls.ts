@@ -1,6 +1,6 @@
 /** Counts the results of a conversation's tool calls, for the report of its step and for the option `calls`. */
 import type { ModelMessage, ToolResultPart } from 'ai';
-import { countAs } from '../../core/delegation/call-outcome';
+import { countAs, wasStopped } from '../../core/delegation/call-outcome';
 import { type CallCount, addCounts } from '../../core/delegation/work-report';
 import type { WithParts } from './part-list';
 import { omitUndefined } from '../../core/values/omit-undefined';
@@ -33,8 +33,13 @@ export function countCalls(
   return results;
 }
 
-function toCount({ name, ending }: JudgedResult): CallCount {
-  return { ...omitUndefined({ name }), [countAs(ending.outcome)]: 1 };
+function toCount({ name, ending: { outcome } }: JudgedResult): CallCount {
+  return {
+    ...omitUndefined({ name }),
+    [countAs(outcome)]: 1,
+    ...(outcome.kind === 'reused' && { reused: 1 }),
+    ...(wasStopped(outcome) && { stopped: 1 }),
+  };
 }
 
 /** Makes the log keep a completed read, which it otherwise drops. */

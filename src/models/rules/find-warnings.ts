@@ -5,6 +5,7 @@ import {
   countAs,
   hasFailedWithEffect,
   hasWorked,
+  wasStopped,
 } from '../../core/delegation/call-outcome';
 import {
   type Doubt,
@@ -91,7 +92,12 @@ function describeFailure(
   const circle = limit !== undefined && 'agents' in limit ? limit.agents : undefined;
   if (isRefused && delegate?.isHandoff && circle?.includes(delegate.agent.name))
     return { kind: 'handoffCircle', name: delegate.agent.name };
-  if (isRefused) return { kind: 'refusedCall', ...omitUndefined({ name }) };
+  if (isRefused)
+    return {
+      kind: 'refusedCall',
+      ...omitUndefined({ name }),
+      ...(wasStopped(outcome) && { isStopped: true }),
+    };
   return { kind: 'failedCall', ...omitUndefined({ name, mayBeRead: rights.mayBeRead }) };
 }
 

@@ -21,6 +21,7 @@ export interface StoredOutcome {
   readonly hasOpenWork?: true;
   readonly isUnanswered?: true;
   readonly isDenied?: true;
+  readonly isStopped?: true;
   readonly isExpired?: true;
   readonly isSkipped?: true;
   readonly lasting?: true;
@@ -88,7 +89,8 @@ export function decodeOutcome(stored: StoredOutcome): CallOutcome {
     case 'refused':
       if (stored.isSkipped) return { kind: 'skipped', after: stored.isDenied ? 'no' : 'failure' };
       if (stored.isExpired) return { kind: 'expired' };
-      return { kind: stored.isDenied ? 'denied' : 'refused', ...decodeRemains(stored) };
+      if (!stored.isDenied) return { kind: 'refused', ...decodeRemains(stored) };
+      return { kind: 'denied', ...decodeRemains(stored), ...omitUndefined({ isStopped: stored.isStopped }) };
     default:
       return assertNever(stored.outcome);
   }
@@ -173,7 +175,11 @@ function encodeFlags(outcome: CallOutcome): Flags {
       };
     }
     case 'denied':
-      return { ...encodeRemains(outcome), isDenied: true };
+      return {
+        ...encodeRemains(outcome),
+        isDenied: true,
+        ...omitUndefined({ isStopped: outcome.isStopped }),
+      };
     case 'expired':
       return { isExpired: true };
     case 'skipped':
