@@ -20,7 +20,7 @@ import { NOT_A_SERVICE } from '../listing/listed';
 import { type BatchTotals, NO_ROWS, parseRowId } from '../../core/task/rows';
 import { omitUndefined } from '../../core/values/omit-undefined';
 import { undoStatusOf } from './undo-status';
-import type { UndoStatus } from '../../core/saga/take-back';
+import type { UndoExtent, UndoStatus } from '../../core/saga/take-back';
 import type { TaskSelection } from '../../core/task/selection';
 import type { TaskLabels } from '../../core/task/labels';
 import { labelsOfMemo, readTotalUsage } from '../listing/read-labels';
@@ -50,6 +50,11 @@ export interface TaskSummary {
   readonly status: ExecutionStatus;
   /** Present if the undo of the task or batch was requested after its end. */
   readonly undo?: UndoStatus;
+  /**
+   * Present if the task has undone its steps before its end. `partly`: a person has skipped a compensation. Without a
+   * selection, only if the memo has it.
+   */
+  readonly undone?: UndoExtent;
   /** Start of the first run, in ms since 1970. */
   readonly startedAt: number;
   readonly endedAt?: number;
@@ -188,6 +193,7 @@ export function withLabels({ agents: _agents, ...summary }: TaskSummary, labels:
     ...summary,
     ...omitUndefined({ task, tenant, thread, owner, error: summary.status === 'failed' ? error : undefined }),
     ...omitUndefined({ warnings: summary.status === 'completed' ? labels.warnings : undefined }),
+    ...omitUndefined({ undone: summary.status === 'running' ? undefined : labels.undone }),
     ...(shown.length > 0 && { agents: shown }),
     startedAt: Math.min(summary.startedAt, startedAt),
   };

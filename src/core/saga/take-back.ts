@@ -36,6 +36,18 @@ export function countUndone(state: TaskState): UndoResult {
   return { undone: count('undone'), skipped: count('skipped') + (state.savesUndone === 'skipped' ? 1 : 0) };
 }
 
+/** `partly`: a person has skipped a compensation, so its effect stays. */
+export type UndoExtent = 'fully' | 'partly';
+
+/** Returns undefined unless the task has ended by undoing its steps. A cancelled task counts only after a skip. */
+export function findUndoExtent(state: TaskState): UndoExtent | undefined {
+  const { phase, compensations = [], savesUndone } = state;
+  const isUndone = isTakenBack(state) || phase.kind === 'compensated';
+  if (!isUndone && phase.kind !== 'cancelled') return undefined;
+  if (savesUndone === 'skipped' || compensations.some(({ kind }) => kind === 'skipped')) return 'partly';
+  return isUndone ? 'fully' : undefined;
+}
+
 export function completedEvent({ takenBack }: TaskState): TaskEvent {
   return takenBack ? { type: 'taskCompleted', undone: true } : { type: 'taskCompleted' };
 }

@@ -7,6 +7,7 @@ import { type Step, hasAgent } from './plan';
 import { type TaskState, agentOf, assignmentOf, stepState } from '../event-log/state';
 import { usageRows } from './usage';
 import { splitSettings } from './workflow-settings';
+import { type UndoExtent, findUndoExtent } from '../saga/take-back';
 import { listResultWarnings } from './result-warnings';
 
 /** Memos with the {@link TaskLabels} that are known at the start, and with those of the final state. */
@@ -28,6 +29,8 @@ export interface TaskLabels {
   readonly error?: Pick<FailureInfo, 'type' | 'message'>;
   /** Number of the warnings of a completed task. Absent if there are none. */
   readonly warnings?: number;
+  /** Present if the task has ended by undoing its steps. Absent in memos up to 0.8.0. */
+  readonly undone?: UndoExtent;
   /** Start of the first run, in ms since 1970. Present after a continue-as-new, because that run may have expired. */
   readonly startedAt?: number;
 }
@@ -72,6 +75,7 @@ export function labelsOfState(state: TaskState): TaskLabels {
     caller: mapped?.by,
     error: phase.kind === 'failed' || phase.kind === 'compensated' ? shortError(phase.failure) : undefined,
     warnings: listResultWarnings(state)?.length,
+    undone: findUndoExtent(state),
   });
 }
 

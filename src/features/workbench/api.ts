@@ -38,7 +38,7 @@ import type { TimelineSpan } from '../../core/timeline/span';
 import type { UndoPreview } from '../undo/core/preview';
 import type { StoredFolder } from '../../core/values/stored-folder';
 import type { ChangedFile } from '../workspace/storage/list-changes';
-import type { UndoStatus } from '../../core/saga/take-back';
+import type { UndoExtent, UndoStatus } from '../../core/saga/take-back';
 import type { ThreadJob } from '../../core/thread/job';
 import type { FilterName } from './task-filters';
 import type { InboxApi } from './client/inbox-api';
@@ -69,8 +69,7 @@ export interface PageApi extends ChatApi, InboxApi, ListApi, MemberApi, TryApi {
   results(request: ResultsRequest, signal: AbortSignal): AsyncIterable<ResultsItem>;
   /** Runs the failed rows of a batch again. */
   retry(request: TaskRequest): Promise<void>;
-  /** `id`: finds only the thread with this id. */
-  threads(request: { readonly id?: string; readonly limit: number }): Promise<ThreadPage>;
+  threads(request: ThreadsRequest): Promise<ThreadPage>;
   /** A thread with its last `limit` messages. */
   thread(request: { readonly key: string; readonly limit: number }): Promise<ThreadChat>;
   /** The calls of models and tools that a step has made. */
@@ -151,7 +150,7 @@ export interface TaskForm {
 }
 
 export interface TasksRequest {
-  /** Words that the goal, the id or the error must contain. */
+  /** Words that the goal, the input, the id or the error must contain. */
   readonly search?: string;
   /** Default `all`. */
   readonly show?: FilterName;
@@ -208,6 +207,8 @@ export interface TaskFacts {
   readonly family: TaskLineage;
   /** Present if the undo of the task or batch was requested. */
   readonly undo?: { readonly id: string; readonly status: UndoStatus };
+  /** Present if that undo has ended. */
+  readonly undone?: UndoExtent;
   /** Present for a batch. A batch has no log. */
   readonly batch?: BatchStatus & { readonly task: string };
   /** Present for a turn of a thread, and for its forks. */
@@ -273,6 +274,14 @@ export type ResultsItem =
   | { readonly kind: 'piece'; readonly text: string }
   | Extract<FeedItem, { readonly kind: 'ended' | 'failed' }>;
 
+export interface ThreadsRequest {
+  /** Finds only the thread with this id. An empty text is no filter, also in the next two fields. */
+  readonly id?: string;
+  readonly tenant?: string;
+  readonly owner?: string;
+  readonly limit: number;
+}
+
 export interface ThreadName {
   readonly id: string;
   /** Hash of the id, for addresses. */
@@ -281,6 +290,9 @@ export interface ThreadName {
 
 export interface ThreadSummary extends ThreadName {
   readonly title?: string;
+  readonly owner?: string;
+  /** Only a thread from 0.7.0 or earlier can have several. */
+  readonly tenants: readonly string[];
   /** Beginning of the first message. */
   readonly first: string;
   /** State of the first unfinished turn, or of the last turn if all have ended. `waiting`: for a person. */
@@ -308,8 +320,6 @@ export interface ThreadChat extends ThreadSummary {
   readonly jobs: readonly ThreadJob[];
   /** The open questions of the running turn and of the jobs. */
   readonly questions: readonly InboxItem[];
-  readonly owner?: string;
-  readonly tenants: readonly string[];
   /** Ids of the unfinished turns, the running one first. */
   readonly open: readonly string[];
   /** True if there are earlier messages. */

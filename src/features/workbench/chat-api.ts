@@ -21,6 +21,8 @@ export interface ChatApi {
   chatQuestions(request: ChatRequest): Promise<readonly InboxItem[]>;
   /** The failed undos of a thread's turns that wait for a decision. */
   parkedUndos(request: { readonly key: string }): Promise<readonly InboxItem[]>;
+  /** The effects of the chat's recent turns that were stopped or replaced, or have failed. */
+  chatEffects(request: ChatRequest): Promise<readonly LeftEffects[]>;
   chatFailure(request: ChatRequest & { readonly turn: string }): Promise<FailureInfo | null>;
 }
 
@@ -63,6 +65,17 @@ export interface ChatHistory {
   readonly key: string;
   /** True if there may be earlier messages. */
   readonly more: boolean;
+}
+
+export interface LeftEffects {
+  readonly turn: string;
+  readonly isReplaced: boolean;
+  /** The first turn from this one on that is in the conversation. Absent if that turn has not ended. */
+  readonly shownAt?: string;
+  /** Descriptions of the calls that are not undone. */
+  readonly standing: readonly string[];
+  /** True while the turn or its undo runs, or waits for a person. */
+  readonly isUndoing: boolean;
 }
 
 export function makeChatId(agent: string): string {

@@ -8,7 +8,17 @@ interface TaskFilter {
   readonly onlyRunning?: true;
 }
 
-export type FilterName = 'all' | 'running' | 'waiting' | 'failed' | 'ended' | 'batches';
+export type FilterName =
+  | 'all'
+  | 'running'
+  | 'waiting'
+  | 'completed'
+  | 'warnings'
+  | 'failed'
+  | 'undone'
+  | 'cancelled'
+  | 'ended'
+  | 'batches';
 
 const FAILED: readonly TaskSummary['status'][] = ['failed', 'terminated', 'timedOut'];
 
@@ -20,10 +30,20 @@ export const TASK_FILTERS: Readonly<Record<FilterName, TaskFilter>> = {
     matches: ({ needsAttention }) => needsAttention !== undefined,
     onlyRunning: true,
   },
+  completed: {
+    label: 'Completed',
+    matches: ({ status, undo, undone }) => status === 'completed' && !undo && !undone,
+  },
+  warnings: {
+    label: 'With warnings',
+    matches: ({ warnings, rows }) => (warnings ?? rows?.warnings) !== undefined,
+  },
   failed: {
     label: 'Failed',
     matches: ({ status, rows }) => FAILED.includes(status) || (rows?.failed ?? 0) > 0,
   },
+  undone: { label: 'Undone', matches: ({ undo, undone }) => (undo ?? undone) !== undefined },
+  cancelled: { label: 'Cancelled', matches: ({ status }) => status === 'cancelled' },
   ended: { label: 'Finished', matches: ({ status }) => status !== 'running' },
   batches: { label: 'Batches', matches: ({ kind }) => kind === 'batch' },
 };

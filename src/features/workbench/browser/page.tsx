@@ -9,7 +9,7 @@ import { ReportsView } from './changes/reports-view';
 import { ChatView } from './chat/chat-view';
 import { call, watchToken } from './data/call';
 import { watchPointer } from './data/pointer-aim';
-import { taskPath, useRoute } from './data/route';
+import { restoreScrollOnBack, taskPath, useRoute } from './data/route';
 import { Team } from './data/team';
 import { usePolled } from './data/use-polled';
 import { Failure } from './parts/failure';
@@ -130,5 +130,6 @@ function TaskOrBatch({ id }: { readonly id: string }): JSX.Element {
 
 watchToken();
 watchPointer();
+restoreScrollOnBack();
 const root = document.getElementById('page');
 if (root !== null) render(<Page />, root);

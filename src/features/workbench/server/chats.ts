@@ -16,10 +16,12 @@ import {
   CHAT_OWNER,
   CHAT_ROUTE,
   type ChatHistory,
+  type LeftEffects,
   type ListedChat,
   readChatAgent,
   readChatId,
 } from '../chat-api';
+import { listLeftEffects } from './left-effects';
 import { pageFailure } from './page-failure';
 import { TeamThreads } from './team-threads';
 
@@ -87,6 +89,11 @@ export class Chats {
     const thread = this.client.thread(locateChat(id).thread);
     const [turn] = await thread.openTurns();
     return new TeamThreads(this.client).questions(turn?.id, await thread.jobs());
+  }
+
+  effects(id: string): Promise<LeftEffects[]> {
+    const { thread } = locateChat(id);
+    return listLeftEffects(this.client, { id: thread, key: new TeamThreads(this.client).keyOf(thread) });
   }
 
   /** Returns the failure of a turn. For a failed step, returns the error that has caused it. */

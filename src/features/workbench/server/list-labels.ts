@@ -1,5 +1,5 @@
 /**
- * Adds the agents, owners and errors that memos lack to the rows of a list.
+ * Adds the agents, owners, errors and outcomes of undos that memos lack to the rows of a list.
  *
  * 1. An ended task is read once. A running task is read again when its age has doubled, or when it starts or stops waiting for a person.
  * 2. If a task cannot be read, its row keeps the labels of its memo until a later attempt.
@@ -10,8 +10,10 @@ import { readThreadOfTask } from '../../../client/listing/read-thread';
 import { type ListedTask, type TaskSummary, withLabels } from '../../../client/task/list-tasks';
 import { failureInfo } from '../../../core/errors/failure-info';
 import { type TaskLabels, shortError } from '../../../core/task/labels';
+import { omitUndefined } from '../../../core/values/omit-undefined';
 import { mapConcurrently } from '../../../util/map-concurrently';
 import { errorOfRun } from '../../batch/client/batch-workflow';
+import { readUndoExtent } from './undo-extent';
 
 const READS_AT_ONCE = 8;
 const KEPT_MAXIMUM = 10_000;
@@ -42,7 +44,7 @@ export class ListLabels {
   private recall(row: ListRow): Entry['labels'] {
     const task = row.summary;
     const now = Date.now();
-    const key = `${task.runId} ${task.status} ${task.needsAttention}`;
+    const key = `${task.runId} ${task.status} ${task.needsAttention} ${task.undo}`;
     const known = this.entries.get(key);
     if (known !== undefined && now < known.until) return known.labels;
     const entry: Entry = {
@@ -58,7 +60,7 @@ export class ListLabels {
   }
 
   private async read({ summary, execution }: ListRow): Promise<TaskLabels> {
-    const { id, runId, kind, status, owner, agents = [] } = summary;
+    const { id, runId, kind, status, undo, owner, agents = [] } = summary;
     const { temporal, cadre } = this.client;
     // The agents of a batch that call no model are only in the logs of its rows, which are too many to read.
     const labels =
@@ -69,6 +71,7 @@ export class ListLabels {
       ...labels,
       ...(status === 'failed' &&
         !labels.error && { error: shortError(failureInfo(await errorOfRun(temporal, id, runId))) }),
+      ...(undo === 'done' && omitUndefined({ undone: await readUndoExtent(temporal, id, kind === 'batch') })),
       // The memo of a queued turn names an agent that has not run yet.
       agents: [...new Set([...(labels.agents ?? []), ...agents])],
       ...(owner === undefined && (await readThreadOfTask(this.client, cadre, id))),

@@ -228,6 +228,7 @@ const CALLS: ReadonlySet<string> = new Set<keyof PageApi>([
   'cancel',
   'cards',
   'chatAgents',
+  'chatEffects',
   'chatFailure',
   'chatHistory',
   'chatQuestions',

@@ -1,5 +1,5 @@
 /**
- * Finds tasks by a selection, a filter, and words of their goals, ids and errors. Temporal's server cannot search for
+ * Finds tasks by a selection, a filter, and words of their goals, inputs, ids and errors. Temporal's server cannot search for
  * those, so a search reads the list. Each request reads a limited part of it, and the next request can continue.
  */
 import type { CadreClient } from '../../../assembly/cadre-client';
@@ -10,6 +10,7 @@ import { rowTaskId } from '../../../core/task/rows';
 import { type TaskSelection, fixSelection, isEmptySelection } from '../../../core/task/selection';
 import type { TaskPage, TasksRequest } from '../api';
 import { FILTER_NAMES, TASK_FILTERS } from '../task-filters';
+import { InputTexts } from './input-texts';
 import { ListLabels, type ListRow } from './list-labels';
 
 /** Number of workflows that a list without a search may read per row. Undone rows of a batch, for example, are not listed. */
@@ -24,6 +25,8 @@ const OUTDATED_AFTER = 15_000;
 /** Time in ms after which an unused scan is dropped. */
 const IDLE_MAXIMUM = 60_000;
 const SCANS_MAXIMUM = 8;
+/** Number of inputs after which a request stops its search. */
+const INPUTS_PER_REQUEST = 100;
 
 interface SearchOptions {
   /** Number of workflows after which a request stops its search. */
@@ -37,6 +40,7 @@ export class TaskSearch {
   /** The scans by their selection, the least recently used first. */
   private readonly scans = new Map<string, { readonly scan: Scan; readonly timer: NodeJS.Timeout }>();
   private readonly labels: ListLabels;
+  private readonly inputs: InputTexts;
   private readonly options: SearchOptions;
 
   constructor(
@@ -46,6 +50,7 @@ export class TaskSearch {
     const list: SearchOptions['list'] = (listed) => listPages(client.temporal, client.cadre, listed);
     this.options = { step: 1000, kept: 10_000, list, ...options };
     this.labels = new ListLabels(client);
+    this.inputs = new InputTexts(client);
   }
 
   /** Returns up to `limit` tasks of the selection that pass the filter and contain all words of `search`. */
@@ -64,10 +69,19 @@ export class TaskSearch {
       ...(await this.toPage(found, limit)),
       ...(Date.now() - scan.startedAt > OUTDATED_AFTER && { readAt: scan.startedAt }),
     });
+    const isFound = (task: TaskSummary): boolean => hasWords(task, this.inputs.get(task), words);
+    let reads = INPUTS_PER_REQUEST;
     for (let next = 0; ; await scan.advance()) {
-      for (const summary of scan.tasks.slice(next))
-        if (matches(summary) && hasWords(summary, words)) found.push({ summary });
+      const candidates = scan.tasks.slice(next).filter(matches);
       next = scan.tasks.length;
+      const unread = candidates.filter((task) => this.inputs.isMissing(task) && !isFound(task));
+      await this.inputs.load(unread.slice(0, reads));
+      const stop = unread[reads];
+      reads -= unread.length;
+      const checked = stop === undefined ? candidates : candidates.slice(0, candidates.indexOf(stop));
+      for (const summary of checked) if (isFound(summary)) found.push({ summary });
+      if (stop !== undefined && found.length <= limit)
+        return { ...(await toPage()), searched: { workflows: scan.tasks.indexOf(stop), canContinue: true } };
       // The server lists the running tasks first.
       const hasAll = scan.isDone || (onlyRunning && scan.tasks.at(-1)?.endedAt !== undefined);
       if (found.length > limit || hasAll) return toPage();
@@ -138,8 +152,8 @@ function chooseMaximumAge({ search = '', continues, refreshes }: TasksRequest, {
   return search.trim() === '' ? 0 : SHARED_FOR;
 }
 
-function hasWords({ id, goal, error }: TaskSummary, words: readonly string[]): boolean {
-  const text = [id, goal, error?.type, error?.message].join(' ').toLowerCase();
+function hasWords({ id, goal, error }: TaskSummary, input: string, words: readonly string[]): boolean {
+  const text = [id, goal, input, error?.type, error?.message].join(' ').toLowerCase();
   return words.every((word) => text.includes(word));
 }
 

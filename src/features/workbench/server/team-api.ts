@@ -62,6 +62,7 @@ import { TeamCost } from './team-cost';
 import { TeamReports } from './team-reports';
 import { runTryProcess } from './try-process';
 import { TeamThreads } from './team-threads';
+import { readUndoExtent } from './undo-extent';
 import { findUndo } from '../../../client/task/undo-status';
 import { withoutOwnerYet } from '../../../storage/copies/upload';
 import type { TenantKnowledgeStatus } from '../../../client/crdt/tenant-knowledge';
@@ -206,14 +207,17 @@ export class TeamApi implements PageApi {
     const batch = status && { ...status, task: input.task };
     const family = await client.family(id);
     const undo = await findUndo(client.temporal, id);
+    // An undo that has failed has no result.
+    const undone =
+      undo && (await readUndoExtent(client.temporal, id, batch !== undefined).catch(() => undefined));
     if ((await readRow(client, id))?.hasTask === false)
-      return { ...omitUndefined({ undo }), family, row: true };
+      return { ...omitUndefined({ undo, undone }), family, row: true };
     const thread = await this.teamThreads.ofTask(id);
-    return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread, undo }), family };
+    return { ...omitUndefined({ webUi: this.options.webUi(id), batch, thread, undo, undone }), family };
   }
 
   input: PageApi['input'] = ({ id }) => readTaskInput(this.client, id, this.client.task(id).log);
-  threads: PageApi['threads'] = ({ id = '', limit }) => this.teamThreads.list(id, limit);
+  threads: PageApi['threads'] = (request) => this.teamThreads.list(request);
   parkedUndos: PageApi['parkedUndos'] = ({ key }) => this.teamThreads.parkedUndos(key);
   thread: PageApi['thread'] = ({ key, limit }) => this.teamThreads.chat(key, limit);
 
@@ -222,6 +226,7 @@ export class TeamApi implements PageApi {
   chats: PageApi['chats'] = () => this.ownChats.list();
   chatHistory: PageApi['chatHistory'] = ({ id }) => this.ownChats.history(id);
   chatQuestions: PageApi['chatQuestions'] = ({ id }) => this.ownChats.questions(id);
+  chatEffects: PageApi['chatEffects'] = ({ id }) => this.ownChats.effects(id);
   chatFailure: PageApi['chatFailure'] = ({ id, turn }) => this.ownChats.failure(id, turn);
 
   async *feed({ id, after }: FeedRequest, signal: AbortSignal): AsyncGenerator<FeedItem> {

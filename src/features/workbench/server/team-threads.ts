@@ -2,6 +2,7 @@
 import type { CadreClient } from '../../../assembly/cadre-client';
 import { unlessNotFound } from '../../../client/connection/grpc-status';
 import { listed } from '../../../client/listing/listed';
+import { labelsOfMemo } from '../../../client/listing/read-labels';
 import { type InboxItem, readInbox } from '../../../client/task/inbox';
 import type { ThreadJob } from '../../../core/thread/job';
 import { mapConcurrently } from '../../../util/map-concurrently';
@@ -27,7 +28,7 @@ import { isTurn, turnOfTask } from '../../../core/thread/turn-of-task';
 import { Transcript, TurnRecords } from '../../../storage/thread/thread-store';
 import { Titles } from '../../../storage/thread/titles';
 import { cellOf } from '../../../format/field';
-import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary } from '../api';
+import type { ThreadChat, ThreadName, ThreadPage, ThreadSummary, ThreadsRequest } from '../api';
 import { readJobUsage } from '../../thread/client/job-usage';
 
 /** Number of workflow runs that the list may read per thread that it is asked for. Each turn is one run. */
@@ -59,13 +60,16 @@ export class TeamThreads {
   constructor(private readonly client: CadreClient) {}
 
   /** Lists the active threads first, then those whose last turn ended last. With `id`, finds that thread at any age. */
-  async list(id: string, limit: number): Promise<ThreadPage> {
+  async list({ id = '', tenant = '', owner = '', limit }: ThreadsRequest): Promise<ThreadPage> {
     if (id !== '') {
       const row = await this.readRow(this.keyOf(id));
-      return { threads: row ? [row.summary] : [], more: false };
+      const threads = row ? [row.summary] : [];
+      const matches = (one: ThreadSummary): boolean =>
+        (tenant === '' || one.tenants.includes(tenant)) && (owner === '' || one.owner === owner);
+      return { threads: threads.filter(matches), more: false };
     }
     for (const [key, { until }] of this.rows) if (until <= Date.now()) this.rows.delete(key);
-    const { times, searched } = await this.recent(limit, limit * RUNS_PER_THREAD);
+    const { times, searched } = await this.recent(limit, limit * RUNS_PER_THREAD, { tenant, owner });
     const found = await mapConcurrently([...times].slice(0, limit), READS_AT_ONCE, async ([key, at]) => {
       const row = await this.recallRow(key, at);
       return row ? [{ ...row.summary, at }] : [];
@@ -83,11 +87,9 @@ export class TeamThreads {
     // A turn that ends between the two reads has its answer in the messages.
     const open = (await thread.openTurns()).map(({ id }) => id);
     const messages = await thread.messages({ limit: limit + 1, ui: true });
-    const owner = await new Transcript(this.client.artifacts, key).owner.read();
     const jobs = await thread.jobs();
     return {
       ...summary,
-      ...omitUndefined({ owner }),
       tenants: await openTenants(this.client, key).read(),
       open,
       jobs,
@@ -137,26 +139,30 @@ export class TeamThreads {
     return found;
   }
 
-  /** Returns the keys of up to `limit` + 1 threads, with the time of their last activity. */
+  /** Returns the keys of up to `limit` + 1 threads, with the time of their last activity. One of a thread's turns must name the tenant and the owner. */
   private async recent(
     limit: number,
     runsMaximum: number,
+    { tenant, owner }: Pick<ThreadsRequest, 'tenant' | 'owner'> = {},
   ): Promise<Pick<ThreadPage, 'searched'> & { times: Map<string, number> }> {
     const { temporal, cadre } = this.client;
     const query = `(WorkflowId STARTS_WITH "turn-" OR WorkflowType = "${THREAD_WORKFLOW}") AND TaskQueue = "${taskQueue(cadre)}"`;
     const times = new Map<string, number>();
+    const latest = new Map<string, number>();
     let runs = 0;
-    for await (const { workflowId, type, memo, startTime, closeTime } of listed(temporal, {
-      query,
-      pageSize: 200,
-    })) {
+    for await (const run of listed(temporal, { query, pageSize: 200 })) {
+      const { workflowId, type, memo, startTime, closeTime } = run;
       if (runs >= runsMaximum) return { times, searched: runs };
       runs += 1;
       const key =
         type === THREAD_WORKFLOW
           ? workflowId.slice(threadWorkflowId(cadre, '').length)
           : (memo?.[TURN_MEMO] as TurnPlace | undefined)?.key;
-      if (key !== undefined && !times.has(key)) times.set(key, (closeTime ?? startTime).getTime());
+      if (key === undefined) continue;
+      const at = latest.get(key) ?? (closeTime ?? startTime).getTime();
+      latest.set(key, at);
+      const labels = labelsOfMemo(run);
+      if ((!tenant || labels.tenant === tenant) && (!owner || labels.owner === owner)) times.set(key, at);
       if (times.size > limit) break;
     }
     return { times };
@@ -195,9 +201,16 @@ export class TeamThreads {
     );
     const oldest = entry && (await transcript.entry(entry.state.first ?? 1).read());
     const { notice } = sent;
+    const [title, owner, tenants] = await Promise.all([
+      new Titles(artifacts, key).read(),
+      transcript.owner.read(),
+      openTenants(this.client, key).record.read(),
+    ]);
     const summary: ThreadSummary = {
       id: sent.thread,
-      ...omitUndefined({ title: await new Titles(artifacts, key).read() }),
+      ...omitUndefined({ title, owner }),
+      // Without the record, all turns would have to be read.
+      tenants: tenants ?? [],
       key,
       state: running === undefined ? await this.readEndedState(turn, failure) : await this.stateOf(running),
       turns: ended,

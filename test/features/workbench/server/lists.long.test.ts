@@ -239,12 +239,12 @@ test('the row of an idle thread takes one read, and goes with its message', asyn
     temporal,
     cadre: cadre.client.cadre,
   } as CadreClient);
-  await threads.list('', 5);
+  await threads.list({ limit: 5 });
   recall.mockClear();
-  expect((await threads.list('', 5)).threads).toMatchObject([{ id: 'idle', last: 'Hi' }]);
+  expect((await threads.list({ limit: 5 })).threads).toMatchObject([{ id: 'idle', last: 'Hi' }]);
   expect(recall).toHaveBeenCalledTimes(1);
   await new TurnRecords(artifacts, turn.id).message.remove();
-  expect((await threads.list('', 5)).threads).toEqual([]);
+  expect((await threads.list({ limit: 5 })).threads).toEqual([]);
 });
 
 describe('in a browser', () => {

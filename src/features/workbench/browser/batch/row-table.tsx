@@ -46,10 +46,12 @@ export function RowTable({ id, batch, evaluation }: RowTableProps): JSX.Element 
   const search = useSettled(typed);
   const first = Number(useSettled(typedRow)) || 1;
   const filter = `${shown} ${first} ${search}`;
-  const [paging, setPaging] = useKept(`rows page ${id}`, { filter, starts: [] as readonly number[] });
-  // Another filter returns to the first page.
-  if (paging.filter !== filter) setPaging({ filter, starts: [] });
-  const starts = paging.filter === filter ? paging.starts : [];
+  const [paging, setPaging] = useKept(`rows page ${id}`, { filter, failed, starts: [] as readonly number[] });
+  // Another filter returns to the first page. So does a retry, which moves rows out of the earlier pages.
+  const isOutdated =
+    paging.filter !== filter || (failed < paging.failed && (shown === 'failed' || shown === 'missed'));
+  const starts = isOutdated ? [] : paging.starts;
+  if (isOutdated || failed !== paging.failed) setPaging({ filter, failed, starts });
   const from = starts.at(-1) ?? first;
   const isRunning = status === 'running';
   const { value: latest, error } = usePolled(
@@ -102,14 +104,14 @@ export function RowTable({ id, batch, evaluation }: RowTableProps): JSX.Element 
           <button
             type="button"
             disabled={starts.length === 0}
-            onClick={() => setPaging({ filter, starts: starts.slice(0, -1) })}
+            onClick={() => setPaging({ filter, failed, starts: starts.slice(0, -1) })}
           >
             Previous
           </button>
           <button
             type="button"
             disabled={next === undefined}
-            onClick={() => next !== undefined && setPaging({ filter, starts: [...starts, next] })}
+            onClick={() => next !== undefined && setPaging({ filter, failed, starts: [...starts, next] })}
           >
             Next
           </button>

@@ -17,6 +17,7 @@ import { ParkedUndos, ThreadQuestions } from '../parts/thread-questions';
 import { Composer } from './composer';
 import { describeOldEffects } from './describe-old-effects';
 import { type Draft, EMPTY_DRAFT, omitFileContent, prependDrafts, restoreFiles, toDraft } from './draft';
+import { useLeftEffects } from './left-effects';
 import { LiveMessage } from './live-message';
 import { type Message, type OpenChat, readText, transport } from './open-chat';
 import type { OutgoingMessage, TurnSettings } from './send-draft';
@@ -67,6 +68,7 @@ export function Conversation({
     !(isBusy && replaces !== undefined) && problem === undefined && agent.obstacle === undefined;
   // After an approval or the output of a tool, the last message is the earlier part of the answer.
   const hasNoAnswer = chat.status === 'submitted' || last?.role === 'user' || last?.parts.length === 0;
+  const effects = useLeftEffects(chat, isBusy);
   const mayAsk = isBusy || jobs.length > 0;
   const { value: questions = [], reload } = usePolled(
     async () => (mayAsk ? call('chatQuestions', { id }) : []),
@@ -148,6 +150,7 @@ export function Conversation({
                   message={message}
                   agent={agent.name}
                   transient={transient.get(message.id)}
+                  effects={effects.filter(({ shownAt = last?.id }) => shownAt === message.id)}
                 >
                   {outbox.pending.includes(message.id) && <span class="faint">Sending…</span>}
                   {message.role === 'user' && (

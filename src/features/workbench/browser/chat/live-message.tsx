@@ -8,7 +8,7 @@ import { STOP_REASONS, readStopReason } from '../../../../core/thread/stop-reaso
 import { WAIT_REASONS } from '../../../../core/thread/wait-reason';
 import { MICRO } from '../../../../core/budget/usage';
 import { formatCost } from '../../../../format/usage';
-import { CHAT_ROUTE } from '../../chat-api';
+import { CHAT_ROUTE, type LeftEffects } from '../../chat-api';
 import { call } from '../data/call';
 import { taskPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
@@ -19,6 +19,7 @@ import { LongText } from '../parts/long-text';
 import { Markdown } from '../parts/markdown';
 import { ThreadBadge } from '../parts/thread-badge';
 import { Attachment } from './attachment';
+import { StandingEffects } from './left-effects';
 import { type Chat, type Message, type Part, type TransientData, isCall } from './open-chat';
 import { ToolCall } from './tool-call';
 
@@ -30,11 +31,20 @@ interface LiveMessageProps {
   readonly message: Message;
   readonly agent: string;
   readonly transient: TransientData | undefined;
+  /** The effects that are named below this message. */
+  readonly effects: readonly LeftEffects[];
   /** The buttons of the message. */
   readonly children: ComponentChildren;
 }
 
-export function LiveMessage({ chat, message, agent, transient, children }: LiveMessageProps): JSX.Element {
+export function LiveMessage({
+  chat,
+  message,
+  agent,
+  transient,
+  effects,
+  children,
+}: LiveMessageProps): JSX.Element {
   const { id, role, metadata = {} } = message;
   const { status, tokens = 0, cost = 0, unseen = 0, undone = [], notice, waitsFor } = metadata;
   const stopReason = readStopReason(metadata);
@@ -96,6 +106,7 @@ export function LiveMessage({ chat, message, agent, transient, children }: LiveM
           of the error. Fill in the context under "Context and undo", and answer again.
         </p>
       )}
+      <StandingEffects effects={effects} />
       {role === 'assistant' && (
         <p class="speaker">
           {status === 'running' && <ThreadBadge state={waitsFor === 'operator' ? 'waiting' : 'running'} />}

@@ -22,9 +22,25 @@ export function useRoute(): readonly string[] {
 }
 
 export function go(path: string): void {
+  history.replaceState({ scrollY }, '');
   history.pushState(null, '', path);
   dispatchEvent(new Event(CHANGED));
   scrollTo(0, 0);
+}
+
+/** Returns to the position at which a link has left a view. The browser cannot, because the view reads its rows later. */
+export function restoreScrollOnBack(): void {
+  addEventListener('popstate', ({ state }: { readonly state: { scrollY?: number } | null }) => {
+    const top = state?.scrollY;
+    if (!top) return;
+    const done = new AbortController();
+    const { signal } = done;
+    const observer = new ResizeObserver(() => scrollTo(0, top));
+    observer.observe(document.body);
+    signal.addEventListener('abort', () => observer.disconnect());
+    for (const type of ['popstate', CHANGED, 'wheel', 'pointerdown', 'keydown'])
+      addEventListener(type, () => done.abort(), { signal });
+  });
 }
 
 /** Returns the fields of the address's query, and a function that replaces them. Empty fields are left out. */

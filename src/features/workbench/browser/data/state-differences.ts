@@ -1,5 +1,6 @@
 /** Differences between two states of a task, or of a task and its fork, in words that a person can compare. */
 import { canonicalJson } from '../../../../core/values/json';
+import { type Divergence, withoutToolCallId } from '../../../../core/event-log/diff';
 import type { Stored } from '../../../../core/values/stored';
 import { type TaskState, actorOf, planStep } from '../../../../core/event-log/state';
 import { stepLook, taskLook } from '../parts/tone';
@@ -36,12 +37,25 @@ export function stateDifferences(before: TaskState, after: TaskState): StateDiff
     .map(([what, first, second]) => ({ what, before: first, after: second }));
 }
 
+/** Returns the values in which two events of the same type differ. */
+export function eventDifferences({ part, differences }: Divergence): StateDifference[] {
+  const show = (value: unknown): Shown => (value === undefined ? {} : { output: { value } });
+  return differences.map(({ path, before, after }) => ({
+    // An output is wrapped in `value`, and that of a tool's step also in `output`.
+    what: [displayStep(part), ...path]
+      .join(' · ')
+      .replace(/ · output · value( · output)?(?= · |$)/, ' · output'),
+    before: show(before),
+    after: show(after),
+  }));
+}
+
 /** Returns what is shown of a step, by field. Empty if the plan does not have it. */
 function factsOf(state: TaskState, id: string): Readonly<Record<string, Shown>> {
   const step = planStep(state, id);
   if (step === undefined) return {};
   const now = state.steps[id];
-  const input = inputOfCall(step);
+  const input = inputOfCall(withoutToolCallId(step));
   return {
     '': { text: stepLook(state, id).text },
     ' · agent': { text: displayAgent(actorOf(state, step), step) },

@@ -13,7 +13,10 @@ export interface WithUndo {
 export function useUndo(state: TaskState, undoId: string | undefined): WithUndo {
   const undo = useTask(undoId);
   const undoEvents = undo.id === undoId ? undo.events : [];
-  const { compensations } = undo.at(undoEvents.length);
-  const merged = useMemo(() => (compensations ? { ...state, compensations } : state), [state, compensations]);
+  const { compensations, savesUndone } = undo.at(undoEvents.length);
+  const merged = useMemo(
+    () => (compensations ? { ...state, compensations, ...(savesUndone && { savesUndone }) } : state),
+    [state, compensations, savesUndone],
+  );
   return { state: merged, undoEvents };
 }

@@ -4,9 +4,9 @@ import { useMemo, useState } from 'preact/hooks';
 import type { TaskLineage } from '../../../../client/task/task-lineage';
 import type { TaskState } from '../../../../core/event-log/state';
 import { displayStep } from '../../../../core/naming/display-names';
-import { firstDivergence } from '../../../../core/event-log/diff';
+import { type Divergence, firstDivergence } from '../../../../core/event-log/diff';
 import { findParent, listFamily, listResumes } from '../data/lineage';
-import { stateDifferences } from '../data/state-differences';
+import { eventDifferences, stateDifferences } from '../data/state-differences';
 import type { TaskModel } from '../data/task-model';
 import { useKept } from '../data/use-kept';
 import { useTask } from '../data/use-task';
@@ -94,13 +94,11 @@ function Tasks({ model, other: id, family }: TasksProps): JSX.Element {
   const [state, otherState] = [useLastState(model, family), useLastState(other, family)];
   const [count, otherCount] = [model.events.length, other.events.length];
   const parting = useMemo(
-    () => firstDivergence(model.events, other.events),
+    () => firstDivergence(other.events, model.events),
     [model, other, count, otherCount],
   );
   const ends = stateDifferences(otherState, state);
   const [selected, setSelected] = useState<string>();
-  const first = parting?.first?.number;
-  const second = parting?.second?.number;
   return (
     <>
       <div class="side-by-side">
@@ -115,20 +113,40 @@ function Tasks({ model, other: id, family }: TasksProps): JSX.Element {
           );
         })}
       </div>
-      <h3>First difference</h3>
-      {parting === undefined ? (
-        <p class="faint">The logs do not contradict each other.</p>
-      ) : (
-        <>
-          <p>{displayStep(parting.part)}</p>
-          <ul>
-            {first !== undefined && <li>{`${model.id}: ${model.words[first - 1] ?? ''}`}</li>}
-            {second !== undefined && <li>{`${other.id}: ${other.words[second - 1] ?? ''}`}</li>}
-          </ul>
-        </>
-      )}
+      <section aria-label="First difference">
+        <h3>First difference</h3>
+        {parting === undefined ? (
+          <p class="faint">The logs do not contradict each other.</p>
+        ) : (
+          <Parting parting={parting} before={other} after={model} />
+        )}
+      </section>
       <h3>Differences at the end</h3>
       <Differences differences={ends} before={other.id} after={model.id} />
+    </>
+  );
+}
+
+interface PartingProps {
+  readonly parting: Divergence;
+  readonly before: TaskModel;
+  readonly after: TaskModel;
+}
+
+/** Shows the values that differ. If other things have happened in the two tasks, shows their events. */
+function Parting({ parting, before, after }: PartingProps): JSX.Element {
+  const { part, first, second, differences } = parting;
+  if (differences.length > 0 && differences.every(({ path }) => path[0] !== 'type'))
+    return <Differences differences={eventDifferences(parting)} before={before.id} after={after.id} />;
+  const describe = ({ id, words }: TaskModel, event: Divergence['first']): string =>
+    `${id}: ${event === undefined ? 'Nothing more happened in this part.' : (words[event.number - 1] ?? '')}`;
+  return (
+    <>
+      <p>{displayStep(part)}</p>
+      <ul>
+        <li>{describe(before, first)}</li>
+        <li>{describe(after, second)}</li>
+      </ul>
     </>
   );
 }

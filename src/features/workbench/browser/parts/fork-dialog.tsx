@@ -18,13 +18,15 @@ interface ForkDialogProps {
   readonly id: string;
   /** State at the last event that the fork keeps. */
   readonly state: TaskState;
+  /** The last state of the task. */
+  readonly latest: TaskState;
   readonly number: number;
   readonly selected: string | undefined;
   readonly onClose: () => void;
 }
 
 /** Starts a new task from a moment of this one, with a change to one step if wanted. */
-export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps): JSX.Element {
+export function ForkDialog({ id, latest, selected, onClose, ...moment }: ForkDialogProps): JSX.Element {
   // The dialog keeps its event when the page moves on with a running task.
   const [{ state, number }] = useState(moment);
   const { value: preview, error } = usePolled(
@@ -33,6 +35,8 @@ export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps
     PREVIEW_INTERVAL,
   );
   const steps = state.plan?.steps ?? [];
+  const known = new Set(steps.map((one) => one.id));
+  const later = (latest.plan?.steps ?? []).flatMap((one) => (known.has(one.id) ? [] : one.id));
   const editable = steps.filter((one) => one.call === undefined && one.run === undefined);
   const open = editable.filter((one) => preview?.runs.includes(one.id));
   const [chosen, setChosen] = useState(selected);
@@ -50,7 +54,7 @@ export function ForkDialog({ id, selected, onClose, ...moment }: ForkDialogProps
   return (
     <Dialog title={`Fork after event ${number}`} onClose={onClose}>
       <p>The fork is a new task. This task does not change, and its effects stay.</p>
-      {ready && <ForkSummary preview={preview} />}
+      {ready && <ForkSummary preview={preview} later={later} />}
       {error !== undefined && (
         <p class="problem" role="alert">
           {error.message}

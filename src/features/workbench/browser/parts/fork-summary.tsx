@@ -1,11 +1,18 @@
 import type { JSX } from 'preact';
 import type { ForkPreview } from '../../../../client/task/fork';
+import { displayStep } from '../../../../core/naming/display-names';
 import { countOf } from '../../../../core/text/count-of';
 
 const NAMES_SHOWN = 20;
 
+interface ForkSummaryProps {
+  readonly preview: ForkPreview;
+  /** The steps that the original has called after the fork's event. */
+  readonly later: readonly string[];
+}
+
 /** Lists the steps that a fork reuses and runs. */
-export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX.Element {
+export function ForkSummary({ preview, later }: ForkSummaryProps): JSX.Element {
   const { shared, sharedEffects, continued, runs, undone, repeated } = preview;
   return (
     <ul aria-label="Steps of the fork">
@@ -18,7 +25,8 @@ export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX
         <li>Neither repeats nor undoes the effects of: {names(sharedEffects)}.</li>
       )}
       <li>
-        Runs {countOf(runs.length, 'step')}: {names(runs)}.
+        Runs {countOf(runs.length + later.length, 'step')}
+        {later.length > 0 && ' if it makes the same calls as this task'}: {names([...runs, ...later])}.
       </li>
       {continued.length > 0 && (
         <li>
@@ -44,5 +52,8 @@ export function ForkSummary({ preview }: { readonly preview: ForkPreview }): JSX
 
 function names(steps: readonly string[]): string {
   const more = steps.length > NAMES_SHOWN ? ` and ${steps.length - NAMES_SHOWN} more` : '';
-  return `${steps.slice(0, NAMES_SHOWN).join(', ')}${more}`;
+  return `${steps
+    .slice(0, NAMES_SHOWN)
+    .map((step) => displayStep(step))
+    .join(', ')}${more}`;
 }

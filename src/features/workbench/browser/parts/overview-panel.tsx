@@ -4,6 +4,7 @@ import { type TaskState, resultOf } from '../../../../core/event-log/state';
 import { usageRows } from '../../../../core/task/usage';
 import { addRows, totalCost } from '../../../../core/budget/cost';
 import { formatCost } from '../../../../format/usage';
+import { WholeWords } from '../changes/whole-words';
 import type { TaskModel } from '../data/task-model';
 import { Saying } from './step-panel';
 import { StoredValue } from './stored-value';
@@ -71,7 +72,9 @@ function Costs({ state }: { readonly state: TaskState }): JSX.Element | null {
         <tbody>
           {[...rows, { ...total, key: 'Total' }].map((cost) => (
             <tr key={cost.key}>
-              <th>{cost.key}</th>
+              <th>
+                <WholeWords text={cost.key} />
+              </th>
               <td>{cost.calls.toLocaleString('en')}</td>
               <td>{cost.tokens.toLocaleString('en')}</td>
               <td>{cost.unpriced && cost.microUsd === 0 ? 'unknown' : formatCost([cost])}</td>

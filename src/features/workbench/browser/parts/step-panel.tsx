@@ -13,7 +13,7 @@ import { formatUsage } from '../../../../format/usage';
 import type { TaskModel } from '../data/task-model';
 import { Source } from './failure';
 import { StoredValue } from './stored-value';
-import { Badge, stepLook } from './tone';
+import { Badge, isStopping, stepLook } from './tone';
 import { Value } from './value';
 import { inputOfCall } from '../../../../core/delegation/call-results';
 import { callersOf, callsOf } from '../../../../core/delegation/call-tree';
@@ -67,7 +67,8 @@ export function StepPanel({ model, state, step, trace, places, live, onTry }: St
   const input = planned?.wait ? undefined : planned && inputOfCall(planned);
   const now = stepState(state, step);
   const said = live ? [...model.said].filter(([id]) => id === step || trace.chosen === undefined) : [];
-  const pending = live ? model.pending.find((one) => one.step === step) : undefined;
+  const pending =
+    live && !isStopping(state, step) ? model.pending.find((one) => one.step === step) : undefined;
   const usage = addUsage(
     ...usageRows(state)
       .filter((row) => row.step === step)

@@ -8,7 +8,7 @@ import type { TaskModel } from '../data/task-model';
 import { useKept } from '../data/use-kept';
 import { useNow } from '../data/use-now';
 import type { TaskState } from '../../../../core/event-log/state';
-import { Sign, type Tone, stepLook } from './tone';
+import { Sign, type Tone, isStopping, stepLook } from './tone';
 import type { Trace } from '../data/use-trace';
 import { displayMessage } from '../../../../core/naming/display-names';
 import { type ErrorPlaces, formatRowError } from '../../../../format/error-places';
@@ -50,6 +50,8 @@ export function Timeline({ model, state, at, trace, places }: TimelineProps): JS
   const nameOf = (span: TimelineSpan): string => spanName({ ...span, name: trace.spell(span.name) });
   const formatNote = (span: TimelineSpan): string => {
     const whole = spanOutcome(span);
+    if (span.kind === 'step' && whole === 'running' && isStopping(state, span.step ?? ''))
+      return 'is stopping';
     if (span.error === undefined || whole === span.outcome) return displayMessage(whole, id);
     const error = formatRowError(model.at(at), places, span.step, span.error);
     return error === undefined ? span.outcome : displayMessage(spanOutcome({ ...span, error }), id);
@@ -144,7 +146,7 @@ interface RowProps {
 function Row({ isUndone, note, name, span, depth, scale: { began, length, now } }: RowProps): JSX.Element {
   const { kind, outcome, startedAt } = span;
   const isAsking = kind === 'wait' && outcome === 'running';
-  const tone = isUndone ? 'undone' : isAsking ? 'asks' : TONES[outcome];
+  const tone = isUndone ? 'undone' : isAsking ? 'asks' : span.reused ? 'stopped' : TONES[outcome];
   const share = (ms: number): number => Math.min(100, Math.max(0, (100 * ms) / length));
   const left = Math.min(99, share((startedAt ?? began) - began));
   const width = Math.min(100 - left, share(spanLength(span, now) ?? 0));

@@ -8,12 +8,13 @@ import {
   type TaskState,
   isOpen,
   planStep,
+  stepState,
 } from '../../../../core/event-log/state';
 import { formatCallState, formatIdle } from '../../../../core/delegation/call-format';
-import { callStep } from '../../../../core/delegation/call-tree';
+import { callStep, callersOf, isStopped } from '../../../../core/delegation/call-tree';
 import { localTime } from '../data/local-time';
 import { formatUndo } from '../../../../format/undo';
-import { isTakenBack } from '../../../../core/saga/take-back';
+import { type UndoExtent, findUndoExtent } from '../../../../core/saga/take-back';
 import { formatEnding } from '../../../../core/task/step-notes';
 import { isDismissed } from '../../../../core/thread/dismissal';
 import { isOfEarlierAgent } from '../../../../core/saga/failed-undos';
@@ -74,12 +75,23 @@ export function phaseLook({ kind }: TaskPhase): { tone: Tone; text: string } {
 
 /** Returns the look of a task: its waits if no agent has work, otherwise its phase. */
 export function taskLook(state: TaskState): { tone: Tone; text: string } {
-  if (isTakenBack(state)) return { tone: 'undone', text: 'undone' };
+  const undone = findUndoExtent(state);
+  if (undone !== undefined)
+    return undoneLook(state.phase.kind === 'compensated' ? 'failed' : state.phase.kind, undone);
   if (state.phase.kind === 'completed' && isDismissed(state)) return { tone: 'stopped', text: 'dismissed' };
   const warnings = listResultWarnings(state);
   if (warnings !== undefined) return warningsLook(warnings.length);
   const text = formatIdle(state, localTime);
   return text === undefined ? phaseLook(state.phase) : { tone: 'idle', text };
+}
+
+/** `ending`: how the task ended. A completed one was undone on request. */
+function undoneLook(ending: string, extent: UndoExtent): { tone: Tone; text: string } {
+  const text = extent === 'partly' ? 'partly undone' : 'undone';
+  return {
+    tone: extent === 'partly' ? 'partial' : 'undone',
+    text: ending === 'completed' ? text : `${ending} and ${text}`,
+  };
 }
 
 function warningsLook(count: number): { tone: Tone; text: string } {
@@ -97,15 +109,21 @@ const STATUSES = {
 
 /** `failedRows`: of a batch. */
 export function summaryLook(
-  { status, needsAttention, undo }: Pick<TaskSummary, 'status' | 'needsAttention' | 'undo'>,
+  {
+    status,
+    needsAttention,
+    undo,
+    undone,
+  }: Pick<TaskSummary, 'status' | 'needsAttention' | 'undo' | 'undone'>,
   failedRows = 0,
 ): {
   tone: Tone;
   text: string;
 } {
   if (needsAttention !== undefined) return { tone: 'asks', text: 'waits for you' };
-  const undone = formatUndo(undo);
-  if (undone !== undefined) return { tone: 'undone', text: undone };
+  if (undone !== undefined && undo !== 'running') return undoneLook(undo ? 'completed' : status, undone);
+  const requested = formatUndo(undo);
+  if (requested !== undefined) return { tone: 'undone', text: requested };
   if (status === 'completed' && failedRows > 0)
     return { tone: 'partial', text: `${countOf(failedRows, 'row')} failed` };
   const [tone, text] = STATUSES[status];
@@ -130,6 +148,12 @@ const STEPS = {
 const ENDED: readonly StepState['kind'][] = ['completed', 'failed', 'cancelled'];
 const NOT_BEGUN: readonly StepState['kind'][] = ['waiting', 'awaitingApproval', 'refused'];
 
+/** Returns true from the stop of a call, or of one of its callers, until the call has ended. */
+export function isStopping(state: TaskState, step: string): boolean {
+  if (!isOpen(state.phase) || ENDED.includes(stepState(state, step).kind)) return false;
+  return isStopped(state, step) || callersOf(state, step).some(({ id }) => isStopped(state, id));
+}
+
 /** Returns the look of a step. A compensation is more recent than what the step did. */
 export function stepLook(state: TaskState, step: string): { tone: Tone; text: string } {
   const undoing = state.compensations?.find(
@@ -139,6 +163,8 @@ export function stepLook(state: TaskState, step: string): { tone: Tone; text: st
   if (undoing?.kind === 'running' || undoing?.kind === 'retry')
     return { tone: 'undone', text: 'being undone' };
   if (undoing?.kind === 'failed') return { tone: 'asks', text: 'cannot be undone' };
+  if (undoing?.kind === 'skipped') return { tone: 'partial', text: 'not undone' };
+  if (isStopping(state, step)) return { tone: 'undone', text: 'is stopping' };
   const now = state.steps[step] ?? { kind: 'waiting' };
   if (now.kind === 'completed' && now.skipped !== undefined) return { tone: 'stopped', text: 'skipped' };
   const ending = formatEnding(state, step);

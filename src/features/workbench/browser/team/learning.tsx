@@ -27,7 +27,10 @@ export function Knowledge(): JSX.Element {
       {error !== undefined && <Failure failure={error} />}
       {report !== undefined && report.check.replicas.length > 0 && <p>{agreementLine(report.check)}</p>}
       {report !== undefined && crdts.length === 0 && (
-        <p class="faint">The agents have not learnt anything yet.</p>
+        <p class="faint">
+          Nothing is shared by the whole team yet. The knowledge of a tenant or a user is separate, so look it
+          up below.
+        </p>
       )}
       {size !== undefined && crdts.length > 0 && <Fullness size={size} />}
       {crdts.map((crdt) => (

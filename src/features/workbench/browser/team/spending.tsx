@@ -5,6 +5,7 @@ import { formatAmount } from '../../../../core/budget/format';
 import { formatUnreadable } from '../../../../format/unreadable';
 import { formatCost } from '../../../../format/usage';
 import type { ShownCost } from '../../list-api';
+import { WholeWords } from '../changes/whole-words';
 import { call } from '../data/call';
 import { taskPath, threadPath } from '../data/route';
 import { usePolled } from '../data/use-polled';
@@ -84,15 +85,17 @@ export function Costs({ by }: { readonly by: 'model' | 'tenant' }): JSX.Element 
       {cost?.costs.length === 0 && cost.gaps.unread === 0 && !cost.gaps.coverage && (
         <p class="faint">No model was called.</p>
       )}
-      <table>
+      <table class="costs">
         <tbody>
           {cost?.costs.map(({ key, calls, tokens, microUsd, unseen }) => (
             <tr key={key}>
-              <th>{key}</th>
-              <td>
-                {calls.toLocaleString('en')} {calls === 1 ? 'call' : 'calls'}
-              </td>
-              <td>{tokens.toLocaleString('en')} tokens</td>
+              <th>
+                <WholeWords text={key} />
+                <div class="faint">
+                  {calls.toLocaleString('en')} {calls === 1 ? 'call' : 'calls'} ·{' '}
+                  {tokens.toLocaleString('en')} tokens
+                </div>
+              </th>
               <td>{formatCost([{ microUsd, unseen }])}</td>
             </tr>
           ))}

@@ -35,7 +35,7 @@ interface BatchViewProps {
 }
 
 export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element {
-  const { batch, webUi } = facts;
+  const { batch, webUi, undone } = facts;
   const { rows, completed, failed, warnings, tasks, status, paused, changes, undo, mappedBy } = batch;
   // Only its task continues or undoes the batch of a map.
   const isMap = mappedBy !== undefined;
@@ -54,7 +54,11 @@ export function BatchView({ id, facts, onChange }: BatchViewProps): JSX.Element 
         <Trail id={id} />
         <h1>{batch.task}</h1>
         <p>
-          {paused && !undo ? <Badge tone="idle" text="paused" /> : <Badge {...summaryLook(batch, failed)} />}
+          {paused && !undo ? (
+            <Badge tone="idle" text="paused" />
+          ) : (
+            <Badge {...summaryLook({ ...batch, ...(undone && { undone }) }, failed)} />
+          )}
           <span class="faint">
             {evaluation ? 'evaluation' : 'batch'} of {rows.toLocaleString('en')} {rows === 1 ? 'row' : 'rows'}
           </span>

@@ -27,6 +27,7 @@ import { OverviewPanel } from '../parts/overview-panel';
 import { PlanGraph } from '../parts/plan-graph';
 import { TaskQuestions } from '../parts/task-questions';
 import { ResumeDialog } from '../parts/resume-dialog';
+import { SkippedUndos } from '../parts/skipped-undos';
 import { StepPanel } from '../parts/step-panel';
 import { TaskTitle } from '../parts/task-title';
 import { TimeBar } from '../parts/time-bar';
@@ -120,6 +121,7 @@ export function TaskView({ id, facts }: TaskViewProps): JSX.Element {
       {error !== undefined && <Failure failure={error} />}
       {(step !== undefined || !hasPanel) && taskFailure}
       <TaskWarnings state={model.at(shown)} />
+      <SkippedUndos state={state} />
       <TaskQuestions id={id} state={state} questions={questions} />
       {waits.map(
         ({ message, until }) =>
@@ -269,7 +271,13 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
           <Badge tone="idle" text="not ended" />
         ) : live && facts.undo !== undefined ? (
           <Link to={taskPath(facts.undo.id)}>
-            <Badge {...summaryLook({ status: 'completed', undo: facts.undo.status })} />
+            <Badge
+              {...summaryLook({
+                status: 'completed',
+                undo: facts.undo.status,
+                ...omitUndefined({ undone: facts.undone }),
+              })}
+            />
           </Link>
         ) : (
           <Badge {...taskLook(state)} />
@@ -322,7 +330,14 @@ function Head({ id, model, state, facts, at, selected, live }: HeadProps): JSX.E
           )}
       </div>
       {dialog === 'fork' && (
-        <ForkDialog id={id} state={state} number={at} selected={selected} onClose={close} />
+        <ForkDialog
+          id={id}
+          state={state}
+          latest={model.latest}
+          number={at}
+          selected={selected}
+          onClose={close}
+        />
       )}
       {dialog === 'resume' && <ResumeDialog id={id} state={state} onClose={close} />}
     </header>

@@ -64,7 +64,7 @@ export function TasksView(): JSX.Element {
       <div class="filters">
         <input
           type="search"
-          placeholder="Search goals, ids and errors"
+          placeholder="Search inputs, ids and errors"
           aria-label="Search tasks"
           value={typed}
           onInput={({ currentTarget }) => setFields({ ...fields, search: currentTarget.value })}
@@ -111,8 +111,8 @@ export function TasksView(): JSX.Element {
       <TaskList tasks={tasks} />
       {page !== undefined && search !== '' && (
         <p class="faint">
-          The search covers ids, and the first 200 characters of goals and errors. It does not cover whole
-          inputs or results.
+          The search covers ids, and the first 2,000 characters of each field of an input and 200 of an error.
+          It does not cover results.
         </p>
       )}
       {page?.more === true && (

@@ -20,10 +20,16 @@ const INTERVAL = 5000;
 export function ThreadsView(): JSX.Element {
   const [typed, setTyped] = useKept('threads search', '');
   const [limit, setLimit] = useKept('threads limit', PAGE);
-  const id = useSettled(typed);
+  const [typedTenant, setTenant] = useKept('threads tenant', '');
+  const [typedOwner, setOwner] = useKept('threads owner', '');
+  const filter = {
+    id: useSettled(typed),
+    tenant: useSettled(typedTenant.trim()),
+    owner: useSettled(typedOwner.trim()),
+  };
   const { value: latest, error } = usePolled(
-    () => call('threads', { id, limit }),
-    `${limit} ${id}`,
+    () => call('threads', { ...filter, limit }),
+    JSON.stringify([filter, limit]),
     INTERVAL,
   );
   const kept = useRef(latest);
@@ -42,10 +48,26 @@ export function ThreadsView(): JSX.Element {
           value={typed}
           onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
+        <input
+          type="search"
+          placeholder="Tenant"
+          aria-label="Tenant"
+          value={typedTenant}
+          onInput={({ currentTarget }) => setTenant(currentTarget.value)}
+        />
+        <input
+          type="search"
+          placeholder="Owner"
+          aria-label="Owner"
+          value={typedOwner}
+          onInput={({ currentTarget }) => setOwner(currentTarget.value)}
+        />
       </div>
       {error !== undefined && <Failure failure={error} />}
       {page === undefined && error === undefined && <p class="faint">Reading…</p>}
-      {latest?.threads.length === 0 && !latest.more && <Empty searched={id !== ''} />}
+      {latest?.threads.length === 0 && !latest.more && (
+        <Empty searched={Object.values(filter).some(Boolean)} />
+      )}
       <ul class="tasks">
         {page?.threads.map((thread) => (
           <li key={thread.key}>
@@ -66,7 +88,7 @@ export function ThreadsView(): JSX.Element {
 }
 
 function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element {
-  const { id, title, first, key, state, turns, last, microUsd, at } = thread;
+  const { id, title, owner, tenants, first, key, state, turns, last, microUsd, at } = thread;
   const heading = title ?? (first || id);
   return (
     <Link to={threadPath(key)} class="task-row">
@@ -74,7 +96,19 @@ function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element 
       <span class="goal">
         <span class="name">{heading}</span>
       </span>
-      <span class="faint id">{[id, last].filter((text) => text !== heading && text !== '').join(' · ')}</span>
+      <span class="faint id">
+        <span class="task-labels">
+          {Object.entries({ owner, tenant: tenants.join(', ') }).map(
+            ([name, value]) =>
+              value && (
+                <span key={name}>
+                  {name} <bdi>{value}</bdi>
+                </span>
+              ),
+          )}
+          <span>{[id, last].filter((text) => text !== heading && text !== '').join(' · ')}</span>
+        </span>
+      </span>
       <span class="faint cost">{microUsd === 0 ? '' : formatCost([thread])}</span>
       <span class="faint took">{turns > 0 && countOf(turns, 'turn')}</span>
       {at !== undefined && <ShortTime at={at} />}
@@ -83,7 +117,7 @@ function ThreadRow({ thread }: { readonly thread: ThreadSummary }): JSX.Element 
 }
 
 function Empty({ searched }: { readonly searched: boolean }): JSX.Element {
-  if (searched) return <p class="empty">No thread has this id.</p>;
+  if (searched) return <p class="empty">No thread matches.</p>;
   return (
     <p class="empty">
       There are no recent threads. <Link to="/chat">Chat with an agent</Link> to start one.
