@@ -300,7 +300,7 @@ test.each(['before', 'after'])(
     await until(async () => JSON.stringify(await cadre.client.sweepSagas()).includes(turn.id));
     await expect(workflow.getHandle(`${turn.id}.resume`).result()).rejects.toThrow('failed');
     expect([effects, await listMarked()]).toEqual([['hall', 'cancel hall'], ['hall']]);
-    expect(await readNote()).toEqual(['undone hall']);
+    expect(await readNote()).toEqual(['undone hall', 'stays ada']);
     expect(JSON.stringify(model.calls.at(-1)?.request.messages)).toMatch(/These calls ran[^.]*mail/);
     expect(await readNote()).toEqual([]);
   },
