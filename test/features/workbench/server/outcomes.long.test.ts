@@ -120,10 +120,12 @@ async function say(page: Page, text: string): Promise<void> {
 }
 
 async function skipUndo(id: string): Promise<void> {
-  const findParked = async (): Promise<string | undefined> =>
-    (await api.inbox({ limit: 50 })).items.find(({ task, kind }) => task === id && kind === 'parked')?.step;
-  await until(async () => (await findParked()) !== undefined);
-  await cadre.client.task(id).resolve((await findParked()) ?? '', 'skip', '');
+  const task = cadre.client.task(id);
+  for await (const event of task.events({ follow: true }))
+    if (event.type === 'compensationFailed') {
+      await task.resolve(event.step, 'skip', 'Settled by phone');
+      break;
+    }
   await ended(id);
 }
 
