@@ -1,5 +1,6 @@
 // Continues the stored data of the release with today's worker, and the release's browser tab with today's handler.
 import { execFileSync } from 'node:child_process';
+import { findBatch } from '../../../src/features/batch/client/find-batch';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FileArtifactStore } from 'cadre/client';
@@ -237,6 +238,12 @@ export function defineArchiveTests(store: StoreName): void {
       { crdts: [{ name: 'visits', value: 3 }] },
       { crdts: [{ name: 'visits', value: 1 }] },
     ]);
+  });
+
+  test('a new batch is compared with the rows of the stored one', async () => {
+    const rows = [{ guest: 'new' }, { guest: ROWS[0] }];
+    const { repeats } = await findBatch(site.client, { task: 'see-clerk', rows, tenant: 'acme' });
+    expect(repeats?.[0]).toMatchObject({ batch: 'guests', place: 'row 2' });
   });
 
   test('a batch continues in its killed row', async () => {
