@@ -1,6 +1,7 @@
 /** The lines that show the old and the new input of changed calls. */
-import type { ChangedCall } from '../core/delegation/changed-call';
+import { type ChangedCall, REUSED_ANSWER } from '../core/delegation/changed-call';
 import { displayStep } from '../core/naming/display-names';
+import { PERSON } from '../core/naming/names';
 import { escapeBidi } from '../core/text/escape-bidi';
 import { canonicalJson } from '../core/values/json';
 
@@ -14,6 +15,7 @@ export function formatChangedCalls(calls: readonly ChangedCall[]): string[] {
       ...formatDifference('input', before.input, now.input),
       ...formatDifference('instruction', before.instruction, now.instruction),
     ];
+    if (agent === PERSON && lines.length > 0) lines.push(REUSED_ANSWER);
     const shown = lines.length === 0 ? ['Only its `id` has changed.'] : lines;
     return [`call ${displayStep(step)} (${agent})`, ...shown.map((line) => `  ${line}`)];
   });

@@ -1875,6 +1875,17 @@ const ERASURE = [
 /** @type {Guard[]} */
 const EFFECTS = [
   {
+    title: 'answer: a repeated command does not retry an uncertain effect again',
+    file: 'src/cli/commands/answer.ts',
+    text: "answer === 'retry' && flags.hash === undefined",
+    replacement: "answer === 'retry' && flags.hash === ''",
+    test: {
+      file: 'test/cli/task/inbox.system.test.ts',
+      title:
+        'an uncertain effect is retried only by its card, and a repeated command does not retry it again',
+    },
+  },
+  {
     title: 'a tool that forbids its replay is refused',
     file: 'src/models/loop/sdk-settings.ts',
     text: "replay === 'never'",

@@ -2,7 +2,7 @@
 import { PERSON } from '../naming/names';
 import { readPurpose } from '../task/question-purpose';
 import { listBrowserCalls } from '../thread/browser-calls';
-import { valueAt } from '../values/json';
+import { parseJson, valueAt } from '../values/json';
 import { omitUndefined } from '../values/omit-undefined';
 import type { CardAnswer, CardDetail } from './card';
 import { describeToolApproval } from './describe-tool-approval';
@@ -10,6 +10,11 @@ import type { CardText, WaitFacts } from './wait-facts';
 
 /** Matches the question of `models/rules/ask-about-work.ts`: its title, and its reasons. */
 const WORK_QUESTION = /^(Is the work of \S+ complete\?) (.*) Answer "keep" to accept the work as it is,/s;
+
+const REPORTED = [
+  'The result of a write only says that it has failed.',
+  'Read their results: a call that reports a failure may still have changed something.',
+] as const;
 
 const WORK_ANSWERS: readonly CardAnswer[] = [
   {
@@ -46,12 +51,16 @@ export function describeAgentQuestion(facts: WaitFacts<'question'>): CardText {
     (wait.name.startsWith('unfinished-work') && WORK_QUESTION.exec(wait.question)) || [];
   if (title !== undefined && reason !== undefined) {
     const answers = WORK_ANSWERS.filter(({ answer }) => wait.options?.includes(answer));
-    return { title, warnings: [reason], details: listWorkDetails(about), answers };
+    return { title, warnings: [reason.replace(...REPORTED)], details: listWorkDetails(about), answers };
   }
+  const expiry =
+    wait.until === undefined
+      ? []
+      : ['Without an answer in time, the question expires, and the task may fail.'];
   const asker = call.name === PERSON ? 'The task' : `The agent ${call.name}`;
   return {
     title: wait.question,
-    reasons: [`${asker} asks this question, and continues with your answer.`],
+    reasons: [`${asker} asks this question, and continues with your answer.`, ...expiry],
     details: about === undefined ? [] : [{ label: 'About', value: about }],
     ...omitUndefined({ answers: wait.options?.map((answer) => ({ answer, label: answer })) }),
   };
@@ -61,8 +70,17 @@ function listWorkDetails(about: unknown): CardDetail[] {
   return Object.entries(WORK_DETAILS).flatMap(([field, label]) => {
     const value = valueAt(about, [field]);
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0);
-    return isEmpty ? [] : [{ label, value }];
+    return isEmpty ? [] : [{ label, value: Array.isArray(value) ? value.map(parseCall) : value }];
   });
+}
+
+/** The question has the input and the result as JSON, which may be cut. */
+function parseCall(call: unknown): unknown {
+  const parse = (field: string): unknown => {
+    const text = valueAt(call, [field]);
+    return typeof text === 'string' ? parseJson(text, text) : text;
+  };
+  return omitUndefined({ tool: valueAt(call, ['tool']), input: parse('input'), result: parse('result') });
 }
 
 function describeBrowserCalls({ wait, about }: WaitFacts<'question'>): CardText {

@@ -1,5 +1,5 @@
 /** Describes the approval of a step's input. */
-import { planStep } from '../event-log/state';
+import { planStep, stepState } from '../event-log/state';
 import { displayStep } from '../naming/display-names';
 import type { Step } from '../task/plan';
 import type { CardText, WaitFacts } from './wait-facts';
@@ -8,11 +8,15 @@ export const MODEL_CONTINUES = 'The agent reads your refusal and your note, and 
 export const ORIGINAL_IS_OPEN =
   'The original task was still running when it was forked, so it may make this call too.';
 
-const TASK_FAILS = 'the task fails, and undoes the earlier calls that can be undone.';
+export const EXPIRY = 'Without an answer in time, the call is refused.';
+
+const TASK_FAILS = 'this task fails, and undoes its own earlier calls if it can.';
 
 export function describeApproval({ state, wait, call, original }: WaitFacts<'approval'>): CardText {
   const step = planStep(state, wait.step);
   const { name, input } = call;
+  const now = stepState(state, wait.step);
+  const expiry = 'until' in now ? [EXPIRY] : [];
   const warnings = [
     ...(wait.mayRepeat === undefined ? [] : [describePossibleRepeat(wait.mayRepeat, original)]),
     ...(wait.isOriginalOpen ? [ORIGINAL_IS_OPEN] : []),
@@ -22,7 +26,7 @@ export function describeApproval({ state, wait, call, original }: WaitFacts<'app
     title: `May ${name} run with this input?`,
     proposed: call,
     warnings,
-    reasons: [`The step ${displayStep(wait.step)} needs an approval before it starts.`],
+    reasons: [`The step ${displayStep(wait.step)} needs an approval before it starts.`, ...expiry],
     details: [
       ...(step?.instruction ? [{ label: 'Instruction', value: step.instruction }] : []),
       { label: `Input of ${name}`, value: input ?? null },
@@ -42,5 +46,5 @@ function describePossibleRepeat(earlier: string, original: string | undefined): 
 function describeRefusal(step: Step | undefined): string {
   if (step?.call === undefined) return `Then ${TASK_FAILS}`;
   if (step.call.place !== undefined) return 'The agent that has called it reads your refusal and your note.';
-  return `Unless the task's code handles a refusal, ${TASK_FAILS}`;
+  return `Unless the task has another way to continue, ${TASK_FAILS}`;
 }

@@ -113,7 +113,7 @@ function describeConditions({ state, wait }: WaitFacts): Pick<QuestionCard, 'fro
 }
 
 function describeFork(original: string): string {
-  return `This task is a fork: a second run of the task ${original}. Its calls are real.`;
+  return `This task is a fork: a second run of the task ${original}. It is no test, so its calls have real effects.`;
 }
 
 function describeRepeat({ name, originalTask }: LoadedEffect): string {
@@ -141,11 +141,12 @@ function toCardCall(effect: LoadedEffect, proposed: LoadedCall | undefined): Car
   };
 }
 
-function describeOutcome({ outcome, undo }: StepEffect): string {
+function describeOutcome({ outcome, undo, originalTask }: LoadedEffect): string {
   if (undo === 'undone') return 'undone';
   switch (outcome) {
     case 'completed':
-      return undo === 'undoable' ? 'done, and undone if its task fails' : 'done';
+      if (originalTask !== undefined) return 'done, and no answer here undoes it';
+      return undo === 'undoable' ? 'done, and can be undone' : 'done';
     case 'threw':
       return 'failed, but may have had an effect';
     case 'interrupted':

@@ -6,7 +6,7 @@
  */
 import { isRecord, valueAt } from '../values/json';
 import type { CardAnswer, CardDetail } from './card';
-import { MODEL_CONTINUES, ORIGINAL_IS_OPEN } from './describe-approval';
+import { EXPIRY, MODEL_CONTINUES, ORIGINAL_IS_OPEN } from './describe-approval';
 import type { CardText, WaitFacts } from './wait-facts';
 
 const OPENING = /^May the tool (.+?) run with this input\?/;
@@ -68,7 +68,7 @@ export function describeToolApproval({ wait, about, call }: WaitFacts<'question'
   const request = isRequest ? about : { input: about };
   const input = valueAt(request, ['input']);
   const { warnings, advice, scope } = sortSentences(wait.question.slice(opening.length));
-  const expiry = wait.until === undefined ? [] : ['Without an answer in time, the call is refused.'];
+  const expiry = wait.until === undefined ? [] : [EXPIRY];
   return {
     title: opening,
     proposed: { name, input },
@@ -105,7 +105,7 @@ function sortSentences(text: string): Sentences {
 function listRelatedCalls(request: unknown): CardDetail[] {
   const labels = {
     unanswered: 'Earlier calls that got no reply',
-    laterWrites: 'The agent plans these calls next. Approving this call does not approve them',
+    laterWrites: 'Calls that the agent plans next (Approve does not approve them, and Refuse stops them too)',
   };
   return Object.entries(labels).flatMap(([field, label]) => {
     const value = valueAt(request, [field]);
@@ -120,5 +120,5 @@ function listAnswers(name: string, scope: string | undefined): CardAnswer[] {
   ];
   if (scope === undefined) return answers;
   const effect = `${name} runs now. Until this step ends, the agent may use ${scope} again with any input, and you do not see those calls.`;
-  return [...answers, { answer: 'always', label: 'Allow for this step', effect }];
+  return [...answers, { answer: 'always', label: 'Approve all such calls', effect }];
 }

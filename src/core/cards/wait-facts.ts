@@ -33,7 +33,8 @@ export interface WaitFacts<Kind extends Wait['kind'] = Wait['kind']> {
   readonly call: LoadedCall;
   /** The `about` of a question. */
   readonly about?: unknown;
-  readonly changedCalls?: readonly ChangedCall[];
+  /** `result`: that of the recorded call. */
+  readonly changedCalls?: readonly (ChangedCall & Pick<LoadedCall, 'result'>)[];
   /** Present if the data that the person must see cannot be read: the message of the error. */
   readonly unreadable?: string;
   /** Absent if the store has failed. */

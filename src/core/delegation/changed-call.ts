@@ -27,3 +27,7 @@ export interface ChangedCall {
   /** The call that the code now makes. It would get the result of the recorded one. */
   readonly now: CallRequest;
 }
+
+/** The warning for a changed question. Its recorded answer may decide about money. */
+export const REUSED_ANSWER =
+  'A question to a person has changed. If you accept, the old answer counts for the new question, which no person has answered, and the task acts on it.';

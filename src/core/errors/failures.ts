@@ -105,7 +105,7 @@ export const FAILURES = {
   },
   OutcomeUnknown: {
     retryable: false,
-    fix: 'Check whether the effect happened. If it did, run `cadre answer ID STEP skip`. If not, use `retry` instead of `skip`. A `reconcile` function automates this check.',
+    fix: 'Check whether the effect happened. If it did, run `cadre answer ID STEP skip --note "..."`. If not, use `retry` instead of `skip`. A `reconcile` function automates this check.',
   },
   UndoLate: {
     retryable: false,
@@ -113,7 +113,7 @@ export const FAILURES = {
   },
   RecordsMissing: {
     retryable: false,
-    fix: 'Check in your own systems what the step has done. If its work is done, run `cadre answer ID STEP skip`. With `retry`, it repeats the calls and effects whose records are lost. If a worker only used the wrong store, correct that first. For a batch, export its results, and start the rows that have not run under another id.',
+    fix: 'Check in your own systems what the step has done. If its work is done, run `cadre answer ID STEP skip --note "..."`. With `retry`, it repeats the calls and effects whose records are lost. If a worker only used the wrong store, correct that first. For a batch, export its results, and start the rows that have not run under another id.',
   },
   ActionUndone: {
     retryable: false,

@@ -31,7 +31,8 @@ export function formatEnding(state: TaskState, step: string): string | undefined
   if (isDismissed(state, step)) return 'dismissed';
   const report = readReport(state, step);
   if (report?.cutOff !== undefined) return 'cut off';
-  return report?.silent ? 'fell silent' : undefined;
+  if (report?.silent) return 'fell silent';
+  return 'skipped' in stepState(state, step) ? 'skipped' : undefined;
 }
 
 /** Returns a text such as `stopped at its step limit (search: 4 done; book: 1 failed)`. */

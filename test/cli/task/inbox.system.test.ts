@@ -15,6 +15,7 @@ module.exports = defineTeam({
       (await ask({ name: 'pay', question: 'Shall I pay\\nthis?', options: ['yes', 'not now'], from: ['ada'], about, answerWithin: '1 day' })).answer),
     make('broken', () => { throw ApplicationFailure.nonRetryable('no such city', 'CityUnknown'); }),
     make('echo', (input) => input),
+    make('wire', () => { throw ApplicationFailure.nonRetryable('it may have been sent', 'OutcomeUnknown'); }),
   ],
 });
 `;
@@ -65,7 +66,7 @@ ${command} pay ANSWER --hash # --as NAME`,
 ${command} ship  shows the whole card
 ${command} ship ANSWER --hash #`,
       expect.stringMatching(
-        /^all {2}broken has run out of attempts \(retry \/ skip \/ fail\)\n[^]*Error: CityUnknown: no such city\n.*\n.* all tell ANSWER --hash # --note/,
+        /^all {2}tell has run out of attempts \(retry \/ skip \/ fail\)\n[^]*Error: CityUnknown: no such city\n.*\n.* all tell ANSWER --hash # --note/,
       ),
       `all  Where to?
   # · step where · until #
@@ -170,6 +171,21 @@ test('retry takes the id of a task, and answer decides its parked step only with
   );
   const nothing = await cli.run(['accept', 'all', '--note', 'x']);
   expect([nothing.code, nothing.stdout]).toEqual([1, expect.stringContaining('all has nothing to accept')]);
+});
+
+test('an uncertain effect is retried only by its card, and a repeated command does not retry it again', async () => {
+  cli.folder.write('wire.yaml', 'name: wire\nsteps:\n  - { id: send, agent: wire, kind: retryable }\n');
+  await cli.run(['saga', 'run', 'wire.yaml', '--id', 'wire', '--detach']);
+  const client = await cli.client();
+  const untilParked = () => until(async () => (await client.cards('wire')).length > 0);
+  await untilParked();
+  expect((await cli.run(['retry', 'wire'])).code).toBe(1);
+  expect((await cli.run(['answer', 'wire', 'send', 'retry'])).code).toBe(0);
+  await untilParked();
+  const again = await cli.run(['answer', 'wire', 'send', 'retry']);
+  expect([again.code, again.stdout]).toEqual([2, expect.stringContaining('Expected --hash, because')]);
+  await cli.run(['answer', 'wire', 'send', 'skip', '--note', 'it has arrived']);
+  expect((await cli.run(['show', 'wire'])).stdout).toMatch(/send +wire +skipped/);
 });
 
 test('an unknown team has an empty inbox', async () => {

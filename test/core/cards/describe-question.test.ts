@@ -197,14 +197,14 @@ test('a question whose data cannot be read offers no answer, but a parked step d
 });
 
 test.each<[string, Partial<Question & { kind: 'parked' }>, string]>([
-  ['payer has run out of attempts', {}, 'retry skip fail'],
+  ['pay has run out of attempts', {}, 'retry skip fail'],
   [
-    'Check whether payer has had its effect',
+    'Check whether pay has had its effect',
     { failure: { ...failure, type: 'OutcomeUnknown' } },
     'retry skip fail',
   ],
   [
-    'Check whether payer has had its effect',
+    'Check whether pay has had its effect',
     { failure: { ...failure, type: 'RecordsMissing' } },
     'retry skip fail',
   ],
@@ -214,8 +214,8 @@ test.each<[string, Partial<Question & { kind: 'parked' }>, string]>([
     { failure: { ...failure, type: 'CodeChanged', changes: [] } },
     'retry skip fail accept',
   ],
-  ['payer cannot be undone', { undoing: true }, 'retry skip release'],
-  ['payer is not undone yet', { undoing: true, failure: UNDO_IS_LATE }, 'release'],
+  ['pay cannot be undone', { undoing: true }, 'retry skip release'],
+  ['pay is not undone yet', { undoing: true, failure: UNDO_IS_LATE }, 'release'],
   ['The task cannot save its knowledge', { isSave: true }, 'retry skip'],
 ])('the card "%s" says what each answer does', (title, change, offered) => {
   const answers = offered.split(' ') as never;
@@ -235,4 +235,31 @@ test('each parking of a step has its own hash', () => {
     return describe(openQuestions(state)[0] as Question, { state }).hash;
   });
   expect(new Set(hashes).size).toBe(2);
+});
+
+test('the card of a changed question shows the answer that an acceptance would reuse', () => {
+  const [before, now] = ['Pay $10?', 'Pay $20?'].map((question) => ({
+    input: { question },
+    instruction: '',
+  }));
+  const changed = { caller: 'pay', step: 'check', agent: 'person', before, now, result: { answer: 'yes' } };
+  const changes = { ...failure, type: 'CodeChanged', changes: [] };
+  const card = describe(
+    { kind: 'parked', step: 'pay', failure: changes, undoing: false, answers: ['accept'] },
+    { changedCalls: [changed as never] },
+  );
+  expect(card.warnings).toEqual([expect.stringContaining('the old answer counts for the new question')]);
+  expect(card.details).toContainEqual({ label: 'Recorded answer', value: { answer: 'yes' } });
+});
+
+test('the card of an uncertain effect counts the tries that people have allowed', () => {
+  const parked: TaskEvent = {
+    type: 'stepParked',
+    step: 'pay',
+    failure: { ...failure, type: 'OutcomeUnknown' },
+  };
+  const state = stateAfter(parked, { type: 'stepResolved', step: 'pay', how: 'retry', note: '' }, parked);
+  expect(describe(openQuestions(state)[0] as Question, { state }).warnings.at(-1)).toContain(
+    'up to 2 such effects',
+  );
 });

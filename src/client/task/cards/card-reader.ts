@@ -100,10 +100,16 @@ export class CardReader {
     return asked.kind === 'approval' ? asked.input : asked.about;
   }
 
-  private async readChangedCalls(wait: Wait & { kind: 'parked' }): ReturnType<typeof readChangedCalls> {
+  private async readChangedCalls(
+    wait: Wait & { kind: 'parked' },
+  ): Promise<NonNullable<WaitFacts['changedCalls']>> {
     if (!wait.answers.includes('accept')) return [];
     const calls = await readChangedCalls(this.task.state, this.source.artifacts);
-    return calls.filter(({ caller }) => caller === wait.step);
+    const own = calls.filter(({ caller }) => caller === wait.step);
+    return mapConcurrently(own, READS_AT_ONCE, async (call) => {
+      const { result } = await this.calls.loadStep(call.step);
+      return { ...call, ...omitUndefined({ result }) };
+    });
   }
 
   /** Returns the tasks that `id` was forked from, the nearest first. One that has expired has no calls. */

@@ -348,7 +348,8 @@ browserTest('a step that ran out of attempts is tried again, and skipped with a 
   await press(page, /^Try again/);
   await page.getByRole('heading', { name: 'notify has run out of attempts' }).waitFor();
   const skip = page.getByRole('button', { name: /^Skip/ });
-  expect(await skip.isDisabled()).toBe(true);
+  await skip.click();
+  await page.getByText('Write a note that says why').waitFor();
   await page.getByLabel('Note').fill('they know');
   await skip.click();
   await taskIs(page, 'completed');

@@ -43,7 +43,10 @@ function Scope({
 }: {
   readonly card: QuestionCard;
 }): JSX.Element {
-  const named = Object.entries(omitUndefined({ Tenant: tenant, 'Chat of': owner }));
+  const isOwnerShown = Object.values(context).includes(owner);
+  const named = Object.entries(
+    omitUndefined({ Tenant: tenant, 'Chat of': isOwnerShown ? undefined : owner }),
+  );
   const fields = [...named, ...Object.entries(context), ['Task', task] as const];
   return (
     <dl class="scope">

@@ -1,6 +1,6 @@
 /** A question or decision for a person, with everything that the answer depends on. */
 import { type JSX, createContext } from 'preact';
-import { useContext, useId } from 'preact/hooks';
+import { useContext, useId, useRef } from 'preact/hooks';
 import type { CardAnswer, QuestionCard as Card } from '../../../../core/cards/card';
 import { NAME_MAXIMUM_LENGTH, NOTE_MAXIMUM_LENGTH } from '../../../../core/task/approval';
 import { shortHash } from '../../../../core/task/details';
@@ -37,9 +37,18 @@ export function QuestionCard({ card, onEnd }: QuestionCardProps): JSX.Element {
   const [name, setName] = usePersonName();
   const [note, setNote] = useKept(`note ${subject}`, '');
   const [text, setText] = useKept(`answer ${subject}`, '');
+  const noteField = useRef<HTMLInputElement>(null);
   const mayAnswer = signedIn === undefined || from?.includes(signedIn) !== false;
 
-  const send = async (key: string, { answer, label }: CardAnswer): Promise<void> => {
+  const send = async (key: string, { answer, label, needsNote }: CardAnswer): Promise<void> => {
+    // A disabled button would leave a retry as the only answer at hand, and that may pay twice.
+    if (needsNote && note.trim() === '') {
+      noteField.current?.focus();
+      throw new PageError({
+        type: 'InputInvalid',
+        message: `Write a note that says why, and choose "${label}" again.`,
+      });
+    }
     try {
       await change('answer', key, { task, step, hash, since, answer, note, by: name });
     } catch (error) {
@@ -78,6 +87,7 @@ export function QuestionCard({ card, onEnd }: QuestionCardProps): JSX.Element {
           <label>
             Note, for the log
             <input
+              ref={noteField}
               value={note}
               maxLength={NOTE_MAXIMUM_LENGTH}
               onInput={({ currentTarget }) => setNote(currentTarget.value)}
@@ -88,9 +98,7 @@ export function QuestionCard({ card, onEnd }: QuestionCardProps): JSX.Element {
       <Answers
         answers={answers ?? [{ answer: text, label: 'Send the answer' }]}
         subject={subject}
-        isDisabled={({ answer, needsNote }) =>
-          !mayAnswer || answer.trim() === '' || (needsNote === true && note.trim() === '')
-        }
+        isDisabled={({ answer }) => !mayAnswer || answer.trim() === ''}
         send={send}
       />
       {signedIn === undefined && kind !== 'blocksQueue' && (

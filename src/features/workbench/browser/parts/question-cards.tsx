@@ -57,7 +57,7 @@ function Outcome({ ended, onClose }: { readonly ended: Ended; readonly onClose: 
         <strong>{hasCounted ? text : `Your answer did not count. ${text}`}</strong>
       </p>
       <p class="faint">
-        {card.task}: {oneLine(card.title, TITLE_LENGTH)}
+        {oneLine(card.goal || card.task, TITLE_LENGTH)} · {oneLine(card.title, TITLE_LENGTH)}
       </p>
       {!hasCounted && (
         <button type="button" class="quiet" onClick={onClose}>
