@@ -100,7 +100,7 @@ test('a question is shown with its subject, and only the permitted answers and p
   const shown = await cli.run(['answer', 'all', 'pay']);
   sane(shown);
   expect(shown.stdout).toMatch(
-    /^Shall I pay\nthis\?\n {2}task all · step pay · from: ada · until \S+ UTC\n {2}The agent clerk asks .*\n\n {2}About:\n {2}\{\n {4}"to": "ACME"\n {2}\}\n\n {2}Earlier calls:\n {2}broken .*\n\n {2}answers {2}yes, not now\n\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME\n$/,
+    /^Shall I pay\nthis\?\n {2}task all · step pay · from: ada · until \S+ UTC\n {2}The agent clerk asks .*\n.*\n\n {2}About:\n {2}\{\n {4}"to": "ACME"\n {2}\}\n\n {2}Earlier calls:\n {2}broken .*\n\n {2}answers {2}yes, not now\n\n {2}→ npx --no-install cadre answer all pay ANSWER --hash [0-9a-f]{12} --as NAME\n$/,
   );
   const { hash } = json(await cli.run(['answer', 'all', 'pay', '--json']));
   const refused = await cli.run(['answer', 'all', 'pay', 'perhaps', '--as', 'ada']);
