@@ -301,7 +301,7 @@ describe('in a browser', () => {
       await page.getByRole('navigation').getByRole('link', { name: 'Tasks', exact: true }).click();
       await page
         .locator('.task-row', { hasText: task.id })
-        .getByText('text a lamp, a chair', { exact: true })
+        .getByText(/^text a lamp, a chair, note long/)
         .waitFor();
     },
   );
