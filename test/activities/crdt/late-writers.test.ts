@@ -1,4 +1,5 @@
 // A writer stops at each of its requests to the store. Another process repeats its work, and the first one continues later.
+import { randomUUID } from 'node:crypto';
 import { type SaveDependencies, saveForUser } from '../../../src/activities/crdt/save';
 import { saveForTenant } from '../../../src/activities/crdt/save-for-tenant';
 import { takeBackGroup } from '../../../src/activities/crdt/take-back';
@@ -10,19 +11,20 @@ import { TenantStore } from '../../../src/storage/knowledge/tenant-store';
 import { UserStore } from '../../../src/storage/knowledge/user-store';
 import { DeletingMemory } from '../../storage/knowledge/deleting-memory';
 
-const TEAM = { namespace: 'default', cadre: 'shop' };
 const OPTIONS = { root: 'task/run', id: 'save', task: 'task' };
 /** More writes than a head recognises. */
 const MANY = 330;
 const CREDIT: Operation = { type: 'pnCounter', name: 'credit', by: 100 };
 const VISIT: Operation = { type: 'gCounter', name: 'visits', by: 1 };
 
-const PROCESS = { saveForTenant, saveForUser, takeBackGroup };
+let team = { namespace: 'default', cadre: 'shop' };
+
+const PROCESS = { TenantStore, saveForTenant, saveForUser, takeBackGroup };
 /** The frozen writer has its own modules, and so its own queues and caches. */
 let frozenProcess = PROCESS;
 jest.isolateModules(() => {
-  const modules = ['save-for-tenant', 'save', 'take-back'].map((name) =>
-    jest.requireActual(`../../../src/activities/crdt/${name}`),
+  const modules = ['save-for-tenant', 'save', 'take-back', '../../storage/knowledge/tenant-store'].map(
+    (name) => jest.requireActual(`../../../src/activities/crdt/${name}`),
   );
   frozenProcess = Object.assign({}, ...modules);
 });
@@ -30,7 +32,7 @@ const frozenStores = new WeakSet<ArtifactStore>();
 const findProcess = (artifacts: ArtifactStore): typeof PROCESS =>
   frozenStores.has(artifacts) ? frozenProcess : PROCESS;
 
-const depend = (artifacts: ArtifactStore) => ({ artifacts, replicas: { team: TEAM } }) as SaveDependencies;
+const depend = (artifacts: ArtifactStore) => ({ artifacts, replicas: { team } }) as SaveDependencies;
 const stepOf = (operation: Operation) => ({
   operations: [operation],
   at: 0,
@@ -48,7 +50,7 @@ interface Owner {
 }
 
 const tenant: Owner = {
-  open: (artifacts) => new TenantStore(artifacts, TEAM, 'acme'),
+  open: (artifacts) => new TenantStore(artifacts, team, 'acme'),
   save: (artifacts, operation) =>
     findProcess(artifacts).saveForTenant(
       depend(artifacts),
@@ -57,7 +59,7 @@ const tenant: Owner = {
       OPTIONS,
     ),
   write: (artifacts, id, operation) =>
-    new TenantStore(artifacts, TEAM, 'acme').write({
+    new TenantStore(artifacts, team, 'acme').write({
       id,
       change: (replica) => replica.apply(operation, 1) ?? noKnowledge('keys'),
     }),
@@ -89,7 +91,10 @@ async function forEachPause(
   for (let pauseAt = 1; ; pauseAt += 1) {
     const artifacts = new DeletingMemory();
     let requests = 0;
+    // The writer must make the same requests in each round, so it starts with the same cache.
+    team = { ...team, cadre: randomUUID() };
     await test(artifacts, async (write, meanwhile) => {
+      await new frozenProcess.TenantStore(artifacts, team, 'acme').read();
       const store = artifacts.withPause(async () => (requests += 1) === pauseAt && meanwhile());
       frozenStores.add(store);
       await write(store);
@@ -178,7 +183,7 @@ test('a save that has changed nothing changes nothing when it is repeated', asyn
 
 test('a save that the full tenant has refused does not arrive after another task has made room', () =>
   forEachPause(async (artifacts, run) => {
-    const store = new TenantStore(artifacts, TEAM, 'acme');
+    const store = new TenantStore(artifacts, team, 'acme');
     const isFull = jest.spyOn(TenantStore.prototype as never, 'checkSize');
     let isRefused = false;
     await run(
@@ -205,12 +210,12 @@ test("a row's own save is left out if the save of its range has arrived hundreds
 
 test("a repeated copy of the team's counter counts once after hundreds of other saves", async () => {
   const artifacts = new DeletingMemory();
-  const store = new TenantStore(artifacts, TEAM, 'acme');
-  const team = ReplicaState.create('team');
-  team.apply(CREDIT, 1);
-  await store.copyFromTeam(team.knowledge, 'credit');
+  const store = new TenantStore(artifacts, team, 'acme');
+  const ofTeam = ReplicaState.create('team');
+  ofTeam.apply(CREDIT, 1);
+  await store.copyFromTeam(ofTeam.knowledge, 'credit');
   await writeMany(tenant, artifacts);
-  await store.copyFromTeam(team.knowledge, 'credit');
+  await store.copyFromTeam(ofTeam.knowledge, 'credit');
   expect((await store.read()).replica.value('pnCounter', 'credit')).toBe(100);
 });
 
