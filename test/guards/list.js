@@ -1487,6 +1487,36 @@ const ACCESS = [
         'a visitor follows an answer and loads its files, and leaves the approval and the call to the owner',
     },
   },
+  {
+    title: "a connection to PostgreSQL on another host uses TLS by default",
+    file: "src/storage/postgres/optional-tls.ts",
+    text: "return !LOCAL.test(host);",
+    replacement: "return !LOCAL.test(host) && host === '';",
+    test: {
+      file: "test/storage/postgres/tls.system.test.ts",
+      title: "%s with \"%s\" and PGSSLMODE %s uses TLS: %s",
+    },
+  },
+  {
+    title: "tenants: a step does not read an empty set in place of the team's entries",
+    file: "src/activities/crdt/tenant-view.ts",
+    text: "this.stop(notShared(name, tenant));",
+    replacement: "return;",
+    test: {
+      file: "test/workflows/crdt/tenants.system.test.ts",
+      title: "the waiting step reads a copy, and other tenants still wait",
+    },
+  },
+  {
+    title: "a draft in the workbench's chat keeps its user",
+    file: "src/features/workbench/browser/chat/use-chat-scope.ts",
+    text: "({ ...kept, tenant",
+    replacement: "({ ...chooseScope(team, chat), tenant",
+    test: {
+      file: "test/features/workbench/server/chat.system.test.ts",
+      title: "a draft keeps its context through Back and a reload, and the refund runs for it",
+    },
+  },
 ];
 
 /** @type {Guard[]} */
@@ -1746,31 +1776,34 @@ const ERASURE = [
     },
   },
   {
-    title: 'tenants: a step does not read an empty set in place of earlier entries',
-    file: 'src/activities/crdt/tenant-view.ts',
-    text: 'if (!this.undecided.includes(name)) return;',
-    replacement: 'if (name.length >= 0) return;',
+    title: "tenants: a step does not read an empty set in place of earlier entries",
+    file: "src/activities/crdt/tenant-view.ts",
+    text: "this.stop(notMigrated(name, this.tenant));",
+    replacement: "return undefined;",
     test: {
-      file: 'test/workflows/crdt/tenants.system.test.ts',
-      title: 'a step that reads them waits, even if it catches the error, and continues with their copy',
+      file: "test/workflows/crdt/tenants.system.test.ts",
+      title: "a step that reads them waits, even if it catches the error, and continues with their copy",
     },
   },
   {
-    title: 'tenants: a repeated save counts once',
-    file: 'src/storage/knowledge/tenant-store.ts',
-    text: '?.id === hashId(id)',
-    replacement: '?.id === id',
+    title: "tenants: a repeated save counts once",
+    file: "src/storage/knowledge/delta-store.ts",
+    text: "(await this.listIds(generation)).includes(id)",
+    replacement: "(await this.listIds(generation)).includes(write.id)",
     test: {
-      file: 'test/storage/knowledge/tenant-store.test.ts',
-      title: 'a repeated save counts once, also after hundreds of other saves',
+      file: "test/storage/knowledge/tenant-store.test.ts",
+      title: "a repeated save counts once, also after hundreds of other saves",
     },
   },
   {
-    title: 'tenants: a deletion removes the earlier versions of the knowledge',
-    file: 'src/storage/knowledge/delta-store.ts',
-    text: 'await artifacts.removeRecords(this.dataFolder(generation));',
-    replacement: 'await this.remove(generation);',
-    test: { file: 'test/storage/knowledge/tenant-store.test.ts', title: 'a deletion removes all versions' },
+    title: "tenants: a deletion removes the earlier versions of the knowledge",
+    file: "src/storage/knowledge/delta-store.ts",
+    text: "if (generation < current) await this.erase(generation);",
+    replacement: "if (generation < current) await this.remove(generation);",
+    test: {
+      file: "test/storage/knowledge/tenant-store.test.ts",
+      title: "a deletion removes all versions",
+    },
   },
   {
     title: 'knowledge: the preview of --clear removes nothing',
@@ -1868,6 +1901,46 @@ const ERASURE = [
     test: {
       file: 'test/features/deletion/erase.system.test.ts',
       title: 'a compensation that needs a person leaves only its thread, marked, until a repeat',
+    },
+  },
+  {
+    title: "erasure: a deleted batch leaves its task's list of batches",
+    file: "src/features/deletion/client/survey.ts",
+    text: "folders.unshift(...listed);",
+    replacement: "folders.unshift(...[...listed].slice(0, 0));",
+    test: {
+      file: "test/features/batch/repeated-rows.system.test.ts",
+      title: "the list keeps 100 batches, and a deletion removes a batch with its fingerprints",
+    },
+  },
+  {
+    title: "a worker with another store does not replace a deleted record",
+    file: "src/workers/admission/admission.ts",
+    text: "if (current?.store === undefined) await refuseOtherStores(",
+    replacement: "if (current?.store === '') await refuseOtherStores(",
+    test: {
+      file: "test/client/team-record/store-and-key.system.test.ts",
+      title: "only a worker with the store of the running one replaces a deleted record",
+    },
+  },
+  {
+    title: "tenants: a slow save does not restore a deleted tenant",
+    file: "src/storage/knowledge/delta-store.ts",
+    text: "head.deletedAt !== deletedAt;",
+    replacement: "head.deletedAt === -1;",
+    test: {
+      file: "test/activities/crdt/late-writers.test.ts",
+      title: "a slow snapshot does not restore deleted values",
+    },
+  },
+  {
+    title: "tenants: the cache does not serve deleted knowledge",
+    file: "src/storage/knowledge/tenant-store.ts",
+    text: "if (numberOf(head) === 0) return true;",
+    replacement: "if (numberOf(head) >= 0) return true;",
+    test: {
+      file: "test/storage/knowledge/shared-versions.test.ts",
+      title: "the cache does not serve a large version after its deletion",
     },
   },
 ];
@@ -2076,13 +2149,13 @@ const EFFECTS = [
     },
   },
   {
-    title: 'record: a new worker waits for the older worker of a pool',
-    file: 'src/workers/admission/other-releases.ts',
-    text: 'agents.map((agent) => agentQueue(cadre, agent))',
-    replacement: 'agents.map(() => taskQueue(cadre))',
+    title: "record: a new worker waits for the older worker of a pool",
+    file: "src/client/deployment/active-workers.ts",
+    text: "this.pools.map((pool) => poolQueue(cadre, pool))",
+    replacement: "this.pools.map(() => taskQueue(cadre))",
     test: {
-      file: 'test/client/team-record/generation.system.test.ts',
-      title: 'a new worker reports ready, and polls only after the older worker of a pool has ended',
+      file: "test/client/team-record/generation.system.test.ts",
+      title: "a new worker reports ready, and polls only after the older worker of a pool has ended",
     },
   },
   {
@@ -2867,6 +2940,166 @@ const EFFECTS = [
       title: 'refuses wrong arguments, a pivot and the steps after it, and changes nothing',
     },
   },
+  {
+    title: "refusal: a cut-off row does not run",
+    file: "src/features/batch/client/rows/table.ts",
+    text: "cutOff = line;",
+    replacement: "cutOff = undefined;",
+    test: {
+      file: "test/features/batch/client/batch-rows.system.test.ts",
+      title: "%s with %j is refused with the place",
+    },
+  },
+  {
+    title: "refusal: the rows of a second sheet are not dropped",
+    file: "src/features/batch/client/rows/workbook-records.ts",
+    text: "if (same.length === 0) return;",
+    replacement: "if (same.length >= 0) return;",
+    test: {
+      file: "test/features/batch/client/batch-rows.system.test.ts",
+      title: "sheets with the same header are refused, unless one is selected",
+    },
+  },
+  {
+    title: "refusal: a renamed file does not repeat writes",
+    file: "src/features/batch/worker/refuse-repeated-writes.ts",
+    text: "if (!mayWrite(team, agent)) return;",
+    replacement: "if (mayWrite(team, agent)) return;",
+    test: {
+      file: "test/features/batch/repeated-rows.system.test.ts",
+      title: "a renamed file does not pay its rows again, unless it has a new id",
+    },
+  },
+  {
+    title: "refusal: a new batch is compared with those of 0.8.0",
+    file: "src/features/batch/client/recent-batches.ts",
+    text: "await recent.addUnlisted();",
+    replacement: "if (!client) await recent.addUnlisted();",
+    test: {
+      file: "test/features/batch/repeated-rows.system.test.ts",
+      title: "the batches of 0.8.0 are found, also with their own id and no file",
+    },
+  },
+  {
+    title: "refusal: a worker checks the columns of a table",
+    file: "src/features/batch/worker/row-planner.ts",
+    text: "if (fromTable) checkColumns(",
+    replacement: "if (fromTable && !task) checkColumns(",
+    test: {
+      file: "test/features/batch/repeated-rows.system.test.ts",
+      title: "a client does not run rows with a misspelt name",
+    },
+  },
+  {
+    title: "effect: a test under Vitest loads no second copy of the project",
+    file: "src/testing/local-task/load-test-config.ts",
+    text: "process.env['VITEST']",
+    replacement: "process.env['NO_VITEST']",
+    test: {
+      file: "test/testing/start-checks.test.ts",
+      title: "under Vitest, the configuration must be imported",
+    },
+  },
+  {
+    title: "effect: a test under Jest gets its mocks",
+    file: "src/testing/local-task/load-test-config.ts",
+    text: "if (isInJest()) return",
+    replacement: "if (isInJest() && !file) return",
+    test: {
+      file: "test/testing/start-checks.test.ts",
+      title: "under Jest, a configuration that the test has not imported gets its mocks",
+    },
+  },
+  {
+    title: "effect: a test in Node runs no second copy of a module",
+    file: "src/testing/local-task/load-test-config.ts",
+    text: "if (copied !== undefined)",
+    replacement: "if (copied === '')",
+    test: {
+      file: "test/testing/second-copy.system.test.ts",
+      title: "a test in Node does not run a second copy of a module that it has imported",
+    },
+  },
+  {
+    title: "a new release waits for an older worker that runs a step without polling",
+    file: "src/client/deployment/active-workers.ts",
+    text: "polling.length > 0 ? polling",
+    replacement: "polling.length >= 0 ? polling",
+    test: {
+      file: "test/client/team-record/generation.system.test.ts",
+      title: "delays the takeover until the step has ended, in a workflow of %s",
+    },
+  },
+  {
+    title: "an adoption is refused while a worker with another store runs",
+    file: "src/client/team-record/other-stores.ts",
+    text: "parseIdentity(identity)?.store ?? recorded",
+    replacement: "parseIdentity(identity)?.store",
+    test: {
+      file: "test/client/team-record/store-and-key.system.test.ts",
+      title: "an adoption is refused and writes nothing while a worker with %s polls",
+    },
+  },
+  {
+    title: "machines with the same host name are told apart",
+    file: "src/client/deployment/queue.ts",
+    text: "machine === undefined || machine === here.machine",
+    replacement: "machine === undefined || here.machine.length > 0",
+    test: {
+      file: "test/client/deployment/identity.test.ts",
+      title: "a process id that is unused here is judged rightly for %s",
+    },
+  },
+  {
+    title: "a command starts no work next to a local worker with old code",
+    file: "src/cli-kit/task/follow.ts",
+    text: "await refuseOutdatedWorkers(session);",
+    replacement: "void refuseOutdatedWorkers;",
+    test: {
+      file: "test/cli/task/run.system.test.ts",
+      title: "starts nothing next to a local worker with other agents, unless it has --no-worker",
+    },
+  },
+  {
+    title: "a bucket that was down at the start is checked before any work",
+    file: "src/assembly/cadre-worker.ts",
+    text: "await buckets.finish(stopping.signal);",
+    replacement: "",
+    test: {
+      file: "test/cli/commands/doctor/bucket-check.system.test.ts",
+      title: "a worker checks a bucket that was down at its start, before it takes work",
+    },
+  },
+  {
+    title: "mcp: a local server ends with a killed worker",
+    file: "src/util/process-group.ts",
+    text: "watchdog.stdin?.write(",
+    replacement: "String(",
+    test: {
+      file: "test/models/mcp/mcp-processes.system.test.ts",
+      title: "local servers, the programs of command agents, and their children end with a killed worker",
+    },
+  },
+  {
+    title: "schedule: a late start processes its own day",
+    file: "src/core/delegation/pass.ts",
+    text: "since: scheduledAt",
+    replacement: "since: now",
+    test: {
+      file: "test/activities/run/scheduled-clock.test.ts",
+      title: "the clock of a late start begins at its scheduled time",
+    },
+  },
+  {
+    title: "the writes of a step that was stopped at its question count as effects",
+    file: "src/client/task/effects.ts",
+    text: "!isEnding && agent",
+    replacement: "agent",
+    test: {
+      file: "test/client/task/call-outcomes.test.ts",
+      title: "a write counts as an effect after a stop has withdrawn the question of its step",
+    },
+  },
 ];
 
 const PATTERNS = [
@@ -2952,13 +3185,13 @@ const PATTERNS = [
     },
   },
   {
-    title: 'refusal: a total is not a row',
-    file: 'src/features/batch/client/rows/table.ts',
-    text: 'if (count > 0) last = record;',
-    replacement: 'if (count < 0) last = record;',
+    title: "refusal: a total is not a row",
+    file: "src/features/batch/client/rows/table.ts",
+    text: "totals.add(record);",
+    replacement: "",
     test: {
-      file: 'test/features/batch/client/batch-rows.system.test.ts',
-      title: '%s with %j is refused with the place',
+      file: "test/features/batch/client/batch-rows.system.test.ts",
+      title: "%s with %j is refused with the place",
     },
   },
   {
@@ -3161,6 +3394,46 @@ const PATTERNS = [
     test: {
       file: 'test/workflows/breaker/real-server.system.test.ts',
       title: 'with `fail`, the step fails as BreakerOpen, and nothing is undone for it',
+    },
+  },
+  {
+    title: "breaker: a failing step counts once per window",
+    file: "src/activities/breaker/failed-steps.ts",
+    text: "return !hasCounted;",
+    replacement: "return true;",
+    test: {
+      file: "test/activities/breaker/failing-steps.test.ts",
+      title: "three bad requests fail, and no other step waits, with the settings %j",
+    },
+  },
+  {
+    title: "breaker: a few steps survive an outage",
+    file: "src/activities/breaker/guard.ts",
+    text: "hasFailed && step.countsOnce && !fails",
+    replacement: "false",
+    test: {
+      file: "test/activities/breaker/failing-steps.test.ts",
+      title: "three steps survive an outage of 50 minutes, with few calls",
+    },
+  },
+  {
+    title: "breaker: a step that has not failed makes the probe",
+    file: "src/activities/breaker/guard.ts",
+    text: "breaker.putLast(answer)",
+    replacement: "answer",
+    test: {
+      file: "test/activities/breaker/failing-steps.test.ts",
+      title: "a step that has not failed makes the probe",
+    },
+  },
+  {
+    title: "knowledge: a late undo counts once",
+    file: "src/activities/crdt/take-back.ts",
+    text: "{ id: marker, receipt: `${marker}-tries` }",
+    replacement: "{ id: marker }",
+    test: {
+      file: "test/activities/crdt/late-writers.test.ts",
+      title: "a frozen undo counts once after hundreds of other saves",
     },
   },
 ];
