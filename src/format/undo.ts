@@ -1,6 +1,7 @@
-import type { UndoStatus } from '../core/saga/take-back';
+import type { UndoExtent, UndoStatus } from '../core/saga/take-back';
 
 /** Returns the status of a task or batch whose undo was requested. Undefined for others. */
-export function formatUndo(undo: UndoStatus | undefined): string | undefined {
-  return undo && (undo === 'done' ? 'undone' : 'being undone');
+export function formatUndo(undo: UndoStatus | undefined, extent?: UndoExtent): string | undefined {
+  if (undo === 'done') return extent === 'partly' ? 'partly undone' : 'undone';
+  return undo && 'being undone';
 }

@@ -40,7 +40,7 @@ import { hasEnded } from '../delegation/call-tree';
 import { BallotBox } from './ballot-box';
 import { formatEnding, listStepNotes, formatUndoTiming } from './step-notes';
 import { SAVE_STEP } from '../crdt/saving/saves';
-import { isTakenBack } from '../saga/take-back';
+import { findUndoExtent, isTakenBack } from '../saga/take-back';
 import { displayMessage, displayStep } from '../naming/display-names';
 import { isDismissed } from '../thread/dismissal';
 import { listBlockingUndos, listOpenUndos } from '../saga/undo-waits';
@@ -362,7 +362,10 @@ function formatLeader({ phase, term }: TaskState): string {
 /** Returns the task's status as a short text for a table. */
 export function formatStatus(state: TaskState): string {
   const { phase } = state;
-  if (isTakenBack(state)) return 'undone';
+  const isPartly = findUndoExtent(state) === 'partly';
+  if (isTakenBack(state)) return isPartly ? 'partly undone' : 'undone';
+  if (isPartly && phase.kind === 'compensated') return `failed and partly undone: ${phase.failure.type}`;
+  if (isPartly) return 'cancelled and partly undone';
   if (phase.kind === 'completed' && isDismissed(state)) return 'dismissed';
   if (phase.kind !== 'needsAttention') return formatIdle(state) ?? formatPhase(phase);
   if (state.parkedSave?.undoing === false) return 'needs attention: cannot save its knowledge';

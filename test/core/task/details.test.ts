@@ -104,3 +104,11 @@ test('the details have the start of the latest 10 notes, and no board without no
   expect(details.length).toBeLessThan(3000);
   expect(taskDetails(state())).not.toContain('Board');
 });
+
+test('a task whose compensation was skipped is only partly undone', () => {
+  const compensations = [
+    { step: 'reserve', agent: 'stock', outcome: 'completed', kind: 'skipped', note: 'x' },
+  ];
+  const ended = { ...state(), phase: { kind: 'compensated', failure }, compensations } as TaskState;
+  expect(formatStatus(ended)).toBe('failed and partly undone: Error');
+});
