@@ -71,8 +71,8 @@ export function ownerFolder({ id, run }: Owner): string {
 }
 
 /**
- * Records that the record or folder `name` belongs to `owner`. Call it before the first write. It is for rare
- * records whose names must stay the same, because clients and workers of different versions race to write them.
+ * Records that the record or folder `name` belongs to `owner`. Call it before the first write. It is for
+ * records whose names must stay the same, because clients and workers of different versions use them.
  */
 export async function linkToOwner(
   artifacts: ArtifactStore,
@@ -83,11 +83,15 @@ export async function linkToOwner(
     await artifacts.record(`${ownerFolder(owner)}/links/${name}/link`, new Uint8Array());
 }
 
+const LINKABLE = [
+  /^(?:answers|steering|steering\/ids)\/[0-9a-f]+$/,
+  /^tenant-knowledge\/[0-9a-f]+\/[0-9a-f]+\/data\/\d+\/readers\/[0-9a-f]+$/,
+];
+
 /** Returns the name that a stored object links to, or undefined if it is not a link. */
 export function linkTarget(object: string): string | undefined {
-  return /^tasks\/[^/]+\/[^/]+\/links\/((?:answers|steering|steering\/ids)\/[0-9a-f]+)\/[^/]+$/.exec(
-    object,
-  )?.[1];
+  const name = /^tasks\/[^/]+\/[^/]+\/links\/(.+)\/[^/]+$/.exec(object)?.[1];
+  return name !== undefined && LINKABLE.some((pattern) => pattern.test(name)) ? name : undefined;
 }
 
 /** Returns the name of the note that a team has this batch. Teams that run the same batch share its records. */

@@ -156,7 +156,7 @@ function describeChangedCode(facts: Facts): Situation {
       : `${step} waits for a rollback of its code`,
     reasons: [
       'The application was updated while this task ran. The new code asks for other calls than the task has made.',
-      'If the developers restore the earlier code, the task continues by itself.',
+      'If the developers restore the earlier code, the task continues automatically.',
     ],
     warnings: changedCalls.some(({ agent }) => agent === PERSON) ? [REUSED_ANSWER] : [],
     details: changedCalls.flatMap(describeChange),

@@ -317,7 +317,7 @@ export const FAILURES = {
   },
   KnowledgeNotMigrated: {
     retryable: false,
-    fix: 'Copy the entries with `cadre knowledge --migrate NAME --to TENANT`, or leave them with the team with `--migrate NAME --keep`.',
+    fix: 'Copy the entries with `cadre knowledge --migrate NAME --to TENANT`, or leave them with the team with `--migrate NAME --keep`. If all tenants share the name, add it to `sharedKnowledge`.',
   },
   BoardFull: {
     retryable: false,

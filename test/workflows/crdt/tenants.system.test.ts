@@ -352,6 +352,20 @@ test('a retry reads the same values, although another task has saved since', asy
   expect(await task.result()).toEqual(['first']);
 });
 
+test("the deletion of a task removes its record from the tenant's knowledge", async () => {
+  await run('reading', add('seen', 'first'));
+  const listNames = async (): Promise<string[]> => {
+    const records = await Array.fromAsync(cadre.client.artifacts.listRecords?.('tenant-knowledge') ?? []);
+    return records.map(({ name }) => name).toSorted();
+  };
+  const before = await listNames();
+  const task = await start('reading', [list('seen')]);
+  await task.result();
+  expect(await listNames()).toHaveLength(before.length + 1);
+  await cadre.client.delete(task.id);
+  expect(await listNames()).toEqual(before);
+});
+
 test('only an agent with `maxEntries` drops old entries', async () => {
   const addMany =
     (from: number): Act =>

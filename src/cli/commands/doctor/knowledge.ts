@@ -40,7 +40,7 @@ export async function checkUnmigratedNames(
       check,
       kind: 'warning',
       message: `a new task with a tenant waits for a person if it uses a name with earlier entries: ${names.map((name) => `"${plain(name)}"`).join(', ')}`,
-      fix: `${FAILURES.KnowledgeNotMigrated.fix} If all tenants share a name, add it to \`sharedKnowledge\`.`,
+      fix: FAILURES.KnowledgeNotMigrated.fix,
     });
   } catch (error) {
     add({

@@ -16,7 +16,7 @@ const KEPT_MAXIMUM = 20_000;
 const READS_AT_ONCE = 8;
 
 export class InputTexts {
-  /** By run, the oldest read first. */
+  /** The texts of each run, the oldest read first. */
   private readonly texts = new Map<string, string>();
 
   constructor(private readonly client: CadreClient) {}
