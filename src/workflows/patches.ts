@@ -102,6 +102,9 @@ const PATCHES = {
   'retries-undos-on-timer': '0.8.0',
   /** A saga ignores an unknown option. Only runs with such an option record this patch. */
   'refuses-unknown-options': '0.8.0',
+
+  /** A timed try of a compensation still starts after a skip. Only runs with a skip during a try record this patch. */
+  'skip-cancels-timed-undo': 'unreleased',
 } as const satisfies Record<string, Release>;
 
 /** Calls Temporal's `patched`. It records a marker and returns true, except in the replay of a history without one. */

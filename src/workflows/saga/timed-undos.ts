@@ -5,6 +5,7 @@
  * 2. A try is no decision of a person, so `once` repeats no effect of unknown outcome.
  * 3. A task has one timer, and each pause ends with at most one failed try. A task that is being undone cannot continue
  *    as new, so its history must not grow with the number of failed compensations.
+ * 4. A skip cancels the open try. It may still wait for a worker, and would repeat an undo that the person does by hand.
  */
 import { CancellationScope, condition } from '@temporalio/workflow';
 import { type StackEntry, entryKey, findCompensation } from '../../core/saga/compensation-stack';
@@ -106,4 +107,19 @@ export class TimedUndos {
     await trying;
     return findCompensation(this.task.state, entry)?.kind === 'undone';
   }
+}
+
+/** Runs a try, and cancels it if a person skips its compensation. A try that has started is still awaited. */
+export async function cancelOnSkip(
+  task: TaskRecord,
+  entry: StackEntry,
+  tryUndo: () => Promise<void>,
+): Promise<void> {
+  const scope = new CancellationScope();
+  let hasEnded = false;
+  void condition(() => hasEnded || findCompensation(task.state, entry)?.kind === 'skipped').then(() => {
+    if (!hasEnded && patched('skip-cancels-timed-undo')) scope.cancel();
+  });
+  await scope.run(tryUndo);
+  hasEnded = true;
 }

@@ -6,6 +6,7 @@ import {
   ActivityCancellationType,
   CancellationScope,
   condition,
+  isCancellation,
   proxyActivities,
   workflowInfo,
 } from '@temporalio/workflow';
@@ -47,7 +48,7 @@ import { storedActivityId } from '../opaque-ids';
 import { runMap } from '../run/map-step';
 import { isDiscardedEntry } from '../../core/task/replacement';
 import { countUndoAttempts, mayRetryOnTimer } from '../../core/saga/failed-undos';
-import { TimedUndos } from './timed-undos';
+import { TimedUndos, cancelOnSkip } from './timed-undos';
 
 type CompensateActivities = Record<
   string,
@@ -156,7 +157,7 @@ export function retryOnTimer(
     const [one] = await prepared(task, [entry], timed);
     // A person may have decided while workflow code computed the input.
     if (one !== undefined && mayRetryOnTimer(task.state, entry))
-      await undo(task, { ...one, isTimed: true }, timed);
+      await cancelOnSkip(task, entry, () => undo(task, { ...one, isTimed: true }, timed));
   });
 }
 
@@ -223,6 +224,8 @@ async function undo(task: TaskRecord, one: Prepared, { handedBack, early }: Unwi
       : undoByOwnAgent(task, one));
     for (const event of undoEvents(entry, done)) task.record(event);
   } catch (error) {
+    // A skip has cancelled this timed try, so the compensation stays skipped.
+    if (isCancellation(error) && CancellationScope.current().consideredCancelled) return;
     const failure = failureInfo(error);
     if (isHandedBack(failure)) handedBack.set(entryKey(entry), readHandedBack(failureDetails(error)));
     else

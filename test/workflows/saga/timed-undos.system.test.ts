@@ -5,12 +5,17 @@ import type { AgentContext } from '../../../src/activities/agent-context';
 import type { RunContext } from '../../../src/activities/run/run-context';
 import { defineTask } from '../../../src/activities/tasks/define-task';
 import { defineTeam } from '../../../src/activities/team/define-team';
+import { CadreClient } from '../../../src/assembly/cadre-client';
+import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
 import { readInbox } from '../../../src/client/task/inbox';
 import type { TaskState } from '../../../src/core/event-log/state';
+import { findFailedUndo } from '../../../src/core/saga/failed-undos';
 import { rowTaskId } from '../../../src/core/task/rows';
 import { modelAgent } from '../../../src/models/model-agent';
+import { MemoryLedger } from '../../../src/storage/ledger/memory-ledger';
 import { TestCadre } from '../../../src/testing';
+import type { CadreWorkerOptions } from '../../../src/workers/worker-options';
 import { modelOfFile } from '../../models/scripted';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
@@ -211,4 +216,45 @@ test.each([
   isDecided = true;
   await ending;
   expect(log).toEqual(expected);
+});
+
+// Keep this test last, because the test server skips no more time after it.
+test('a try that waits for a worker never starts after a skip', async () => {
+  const { artifacts, temporal } = cadre.client;
+  const team = { cadre: 'split', artifacts };
+  const agents = [stock, payment, shipping];
+  const ledger = new MemoryLedger();
+  const options = { ...team, connection: cadre.environment.nativeConnection, agents, tasks: [order], ledger };
+  const serve = async (part: Pick<CadreWorkerOptions, 'roles' | 'term'>): Promise<() => Promise<void>> => {
+    const worker = await CadreWorker.create({ ...options, ...part });
+    const running = worker.run();
+    return async () => {
+      worker.shutdown();
+      await running;
+    };
+  };
+  const stopWorkflows = await serve({ roles: ['leader', 'workflows'], term: 1 });
+  let stopAgents = await serve({ roles: ['agents'] });
+  try {
+    run = payAndFail;
+    const task = await new CadreClient(temporal, team).start('order', {});
+    await until(() => refunds > 0);
+    await until(async () => {
+      await cadre.environment.sleep('20 seconds');
+      return findFailedUndo((await task.describe()).state, 'payment') !== undefined;
+    });
+    await stopAgents();
+    const handle = temporal.workflow.getHandle(task.id);
+    await until(async () => {
+      await cadre.environment.sleep('1 second');
+      return (await handle.describe()).raw.pendingActivities?.length === 1;
+    });
+    await task.resolve('payment', 'skip', 'By hand');
+    refund = () => undefined;
+    stopAgents = await serve({ roles: ['agents'] });
+    await end(task);
+    expect(log).toEqual(['restock']);
+  } finally {
+    await Promise.all([stopAgents(), stopWorkflows()]);
+  }
 });
