@@ -14,9 +14,11 @@ const WORDS = [
   'gesamt(?:summe|betrag|ergebnis)|i alt|yhteensä|razem|celkem|összesen|toplam|итого|всего',
   '[合总總総小][计計]|합계|소계',
 ].join('|');
+/** Words that may follow in a label, as in `Total due`. */
+const SUFFIXES = 'général|general|geral|amount|due|payable|to pay|usd|eur|gbp|chf|cad|aud|jpy';
 /** A cell that has only such a word, as in `Grand total (USD):`. */
 const LABEL = new RegExp(
-  `^[^\\p{L}\\d]*(?:grand )?(?:${WORDS})(?: (?:général|general|geral|amount))?\\s*(?:\\([^)]*\\))?[^\\p{L}\\d]*$`,
+  `^[^\\p{L}\\d]*(?:grand )?(?:${WORDS})(?: (?:${SUFFIXES}))*\\s*(?:\\([^)]*\\))?[^\\p{L}\\d]*$`,
   'iu',
 );
 /** `Total March` is a label, but `Total Wine` and `Suma` are names. Only the numbers tell them apart. */
@@ -39,7 +41,7 @@ export class Totals {
   private first: { readonly total: Total; readonly amounts: Amounts } | undefined;
   /** A line that is a total unless further rows follow. */
   private last: Total | undefined;
-  private count = 0;
+  private previous: TableRecord | undefined;
 
   /** `accepted`: the lines that the user has declared to be rows. */
   constructor(
@@ -47,26 +49,30 @@ export class Totals {
     private readonly accepted: readonly number[],
   ) {}
 
-  add({ line, cells }: TableRecord): void {
+  add(record: TableRecord): void {
+    const { line, cells } = record;
     const amounts = this.readAmounts(cells);
     const text = cells.find((cell) => isFilled(cell) && !isValue(cell) && !readAmount(cell))?.trim() ?? '';
-    const label = text.length > CELL_MAXIMUM_LENGTH ? '' : text;
+    const label = findLabel(text, cells);
     const labelled = { line, sign: { label } };
-    const isFirst = this.count === 0;
-    this.count += 1;
+    const { previous } = this;
+    this.previous = record;
     // Footers follow a total, and have only one cell.
     if (amounts.size > 0 || (this.columns.length === 1 && isFilled(cells[0] ?? ''))) this.last = undefined;
     else if (cells.filter(isFilled).length > 1 && this.last && 'label' in this.last.sign)
       this.last = undefined;
     if (this.accepted.includes(line)) return this.addRow(amounts);
-    const hasLabel = LABEL.test(label);
+    // After another text, such a word may be a value, so its line must also add up.
+    const hasLabel = label === text && LABEL.test(label);
     const mayHaveLabel = hasLabel || POSSIBLE_LABEL.test(label);
-    if (isFirst && mayHaveLabel) {
+    if (previous === undefined && mayHaveLabel) {
       this.first = { total: labelled, amounts };
       return;
     }
     const addsUp = (sums: Sums): boolean => sums.findColumn(amounts, 2) !== undefined;
-    if ((hasLabel && amounts.size > 0) || (mayHaveLabel && [this.all, this.sinceTotal].some(addsUp))) {
+    const isSum = (): boolean =>
+      [this.all, this.sinceTotal].some(addsUp) || this.closesSingleRow(label, amounts, previous);
+    if ((hasLabel && amounts.size > 0) || (mayHaveLabel && isSum())) {
       this.found.push(labelled);
       this.sinceTotal = new Sums();
       return;
@@ -82,6 +88,15 @@ export class Totals {
     const { first, last } = this;
     const isOnTop = first !== undefined && this.all.findColumn(first.amounts, 2) !== undefined;
     return [...(isOnTop ? [first.total] : []), ...this.found, ...(last === undefined ? [] : [last])];
+  }
+
+  /** Returns true for `Acme Total` after the only row of `Acme`. Spreadsheets write their subtotals that way. */
+  private closesSingleRow(label: string, amounts: Amounts, previous: TableRecord | undefined): boolean {
+    const group = label.replace(POSSIBLE_LABEL, '').trim();
+    if (group === '' || !previous?.cells.some((cell) => cell.trim() === group)) return false;
+    const sums = new Sums();
+    sums.add(this.readAmounts(previous.cells));
+    return sums.findColumn(amounts, 1) !== undefined;
   }
 
   private addRow(amounts: Amounts): void {
@@ -126,6 +141,13 @@ class Sums {
     }
     return undefined;
   }
+}
+
+/** Returns the cell that may label a line as a total. `first`: the first text of the line. */
+function findLabel(first: string, cells: readonly string[]): string {
+  const isShort = (text: string): boolean => text.length <= CELL_MAXIMUM_LENGTH;
+  if (isShort(first) && POSSIBLE_LABEL.test(first)) return first;
+  return cells.find((cell) => isShort(cell) && LABEL.test(cell.trim()))?.trim() ?? '';
 }
 
 /** Also reads a number with a currency. */
