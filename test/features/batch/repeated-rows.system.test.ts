@@ -18,10 +18,12 @@ import { TemporaryFolder } from '../../support/temporary-folder';
 const input = z.object({ name: z.string(), amount: z.number(), currency: z.string().default('USD') });
 type Row = z.infer<typeof input>;
 const effects: string[] = [];
+/** The names whose payments the bank declines. */
+const closed = new Set<string>();
 
 const bank = agent('bank', (row) => {
   const { name, amount, currency } = row as Row;
-  if (amount < 0) throw ApplicationFailure.nonRetryable('declined', 'Declined');
+  if (amount < 0 || closed.has(name)) throw ApplicationFailure.nonRetryable('declined', 'Declined');
   return effects.push(`${name}:${amount}${currency}`);
 });
 const reader = agent('reader', (row) => effects.push(`read:${(row as Row).name}`), { effect: 'read' });
@@ -82,6 +84,40 @@ test('a refused batch runs after its equal rows were removed', async () => {
   expect(await run(options)).toMatch(REFUSAL);
   folder.write((options.rows as string).slice(folder.path.length), 'name,amount\nBob,1\n');
   expect(await run({ ...options, update: true })).toBe('Bob:1USD');
+});
+
+test('an update does not repeat the rows of a third batch', async () => {
+  await run(list('Ada'));
+  await run(list('Bob'));
+  const id = /--id (\S+)\./.exec(await run(list('Ada', 'Bob', 'Cy')))?.[1] ?? '';
+  const update = (...names: string[]): Promise<string> => run({ ...list(...names), id, update: true });
+  expect(await update('Ada', 'Bob', 'Cy')).toMatch(
+    /^The batch \S+ has a row that equals row 1.* Remove the rows/,
+  );
+  expect(await update('Bob', 'Cy')).toBe('Cy:1USD');
+});
+
+test('a retry does not repeat a failed row that another batch has completed', async () => {
+  const options = file('name,amount Ada,1 Bob,1');
+  closed.add('Bob');
+  expect(await run(options)).toBe('Ada:1USD');
+  closed.clear();
+  expect(await run(file('name,amount Bob,1'))).toBe('Bob:1USD');
+  expect(await run({ ...options, retryFailed: true })).toMatch(
+    /^The batch .* equals line 3.* Remove the rows/,
+  );
+});
+
+test('recurring rows can be retried and added to a batch with an id', async () => {
+  await run(list('Ada', 'Bob', 'Cy'));
+  const options = { ...list('Ada', 'Bob'), id: randomUUID() };
+  closed.add('Ada').add('Bob');
+  expect(await run(options)).toBe('');
+  closed.delete('Ada');
+  expect(await run({ ...options, retryFailed: true })).toBe('Ada:1USD');
+  closed.clear();
+  expect(await run({ ...options, retryFailed: true })).toBe('Bob:1USD');
+  expect(await run({ ...options, ...list('Ada', 'Bob', 'Cy'), update: true })).toBe('Cy:1USD');
 });
 
 test('equal rows run if they only read, had no effect, or belong to another tenant or context', async () => {

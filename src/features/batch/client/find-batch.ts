@@ -7,7 +7,7 @@ import { omitUndefined } from '../../../core/values/omit-undefined';
 import { type BatchClient, type KnownBatch, BatchIndex, hashOwner, ownerOfBatch } from './batch-index';
 import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven, givenRanges } from './given-rows';
-import { findEqualRows } from './find-equal-rows';
+import { findCompletedRows, findEqualRows } from './find-equal-rows';
 import { refuseRepeatedRows } from './refuse-repeated-rows';
 import { Upload } from '../../../storage/copies/upload';
 import { findLegacyBatch } from './earlier-ids/find-legacy-batch';
@@ -50,13 +50,21 @@ export async function findBatch(
 ): Promise<FoundBatch> {
   const upload = new Upload(client.artifacts);
   const found = await findWithUpload(client, upload, options, checks);
-  // A batch that a worker has refused is compared again, because its rows may have been corrected.
-  const { known } = found;
-  const mayBeRefused = known?.input.repeats !== undefined && known.state !== 'completed';
-  const isChecked = mayBeRefused || (known === undefined && options.id === undefined);
+  const isChecked = mayRepeatRows(found, options);
   const repeats = isChecked ? await listRepeats(client, options, found, checks) : undefined;
   await upload.commit(ownerOfBatch(client, found.id));
   return { ...found, isCompared: true, ...omitUndefined({ repeats }) };
+}
+
+/** Returns true if this start may run rows that another batch has run. A new batch with an id is meant to. */
+function mayRepeatRows({ known, update }: FoundBatch, { id, retryFailed }: BatchOptions): boolean {
+  if (known === undefined) return id === undefined;
+  return mayBeRefused(known) || update !== undefined || retryFailed === true;
+}
+
+/** A batch that a worker has refused is compared again, because its rows may have been corrected. */
+function mayBeRefused({ input, state }: KnownBatch): boolean {
+  return input.repeats !== undefined && state !== 'completed';
 }
 
 /** Returns the equal rows that a worker must check. */
@@ -68,7 +76,12 @@ async function listRepeats(
 ): Promise<RepeatedRow[]> {
   const repeats: RepeatedRow[] = [];
   if (checks?.mayWrite === false) return repeats;
-  for await (const row of findEqualRows(client, options, found, found.id)) {
+  const { id, known } = found;
+  const done = known === undefined ? new Set<number>() : await findCompletedRows(client, found, known);
+  // Nothing shows yet whether the rows recur, so the id counts as it does for a new batch.
+  if (known !== undefined && done.size === 0 && options.id !== undefined && !mayBeRefused(known))
+    return repeats;
+  for await (const row of findEqualRows(client, options, found, { id, done })) {
     if (checks === undefined) repeats.push(row);
     else checks.refuseRepeatedWrite(row);
   }
