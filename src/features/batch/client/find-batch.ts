@@ -9,6 +9,7 @@ import { type BatchOptions, acceptsChanges } from './batch-options';
 import { type GivenRows, sourceOf, storeGiven, givenRanges } from './given-rows';
 import { findCompletedRows, findEqualRows } from './find-equal-rows';
 import { refuseRepeatedRows } from './refuse-repeated-rows';
+import { unlessMissing } from '../../../storage/copies/find-copy';
 import { Upload } from '../../../storage/copies/upload';
 import { findLegacyBatch } from './earlier-ids/find-legacy-batch';
 import { findByContentId } from './earlier-ids/find-by-content-id';
@@ -77,7 +78,9 @@ async function listRepeats(
   const repeats: RepeatedRow[] = [];
   if (checks?.mayWrite === false) return repeats;
   const { id, known } = found;
-  const done = known === undefined ? new Set<number>() : await findCompletedRows(client, found, known);
+  // The start reports a batch whose rows the store has lost.
+  const completed = known && (await findCompletedRows(client, found, known).catch(unlessMissing));
+  const done = completed ?? new Set<number>();
   // Nothing shows yet whether the rows recur, so the id counts as it does for a new batch.
   if (known !== undefined && done.size === 0 && options.id !== undefined && !mayBeRefused(known))
     return repeats;
