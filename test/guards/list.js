@@ -3100,6 +3100,16 @@ const EFFECTS = [
       title: 'a write counts as an effect after a stop has withdrawn the question of its step',
     },
   },
+  {
+    title: 'refusal: an update does not repeat the writes of another batch',
+    file: 'src/features/batch/client/find-batch.ts',
+    text: 'return mayBeRefused(known) || update !== undefined || retryFailed === true;',
+    replacement: 'return mayBeRefused(known);',
+    test: {
+      file: 'test/features/batch/repeated-rows.system.test.ts',
+      title: 'an update does not repeat the rows of a third batch',
+    },
+  },
 ];
 
 const PATTERNS = [
