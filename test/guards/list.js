@@ -3110,6 +3110,16 @@ const EFFECTS = [
       title: 'an update does not repeat the rows of a third batch',
     },
   },
+  {
+    title: 'timed undo: a skip cancels a try that waits for a worker',
+    file: 'src/workflows/saga/timed-undos.ts',
+    text: "patched('skip-cancels-timed-undo')) scope.cancel();",
+    replacement: 'false) scope.cancel();',
+    test: {
+      file: 'test/workflows/saga/timed-undos.system.test.ts',
+      title: 'a try that waits for a worker never starts after a skip',
+    },
+  },
 ];
 
 const PATTERNS = [
