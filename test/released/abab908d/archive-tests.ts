@@ -195,12 +195,14 @@ export function defineArchiveTests(store: StoreName): void {
   });
 
   describe('schedules', () => {
-    test('apply changes nothing, and the paused schedule stays paused', async () => {
+    test('apply updates only the daily schedule, once, and the paused one stays paused', async () => {
       const declared = Object.values(tasks);
-      expect(await client.schedules.apply(declared)).toEqual([
-        { task: 'inspect', change: 'none' },
-        { task: 'report', change: 'none' },
-      ]);
+      // The release dropped a daily start while the previous task was open.
+      for (const change of ['update', 'none'])
+        expect(await client.schedules.apply(declared)).toEqual([
+          { task: 'inspect', change },
+          { task: 'report', change: 'none' },
+        ]);
       const listed = await client.schedules.list(declared);
       expect(listed).toMatchObject([
         { task: 'inspect', state: 'active', lastTask: expect.stringMatching(/^hotel_inspect-\d{4}-/) },
