@@ -255,7 +255,7 @@ test('cadre run ends with the warnings, and still exits with 0', async () => {
 test('cadre batch counts the rows with warnings, and writes them to their lines', async () => {
   folder.write('rows.csv', 'city\nVenice\nRome\n');
   const { code, stdout, stderr } = await cli.run(
-    'batch rows.csv --task trip --out out.jsonl --json'.split(' '),
+    'batch rows.csv --task trip --id again --out out.jsonl --json'.split(' '),
   );
   expect(stderr).toContain('! 2 rows, 0 failed, 1 with warnings: ');
   expect(jsonLines(stdout).at(-1)).toMatchObject({ failed: 0, warnings: 1 });
