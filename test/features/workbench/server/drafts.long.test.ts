@@ -178,7 +178,7 @@ browserTest('Waiting shows the exact input of a tool that needs an approval', as
   const page = await startChat('refund:2*50*3');
   await page.getByLabel('Reason').waitFor();
   await page.getByRole('link', { name: 'Waiting' }).click();
-  const card = page.locator('.inbox article', { hasText: 'toolCallId' });
+  const card = page.locator('.inbox article', { hasText: 'May the tool' });
   expect(await card.innerText()).toContain('2*50*3');
 });
 

@@ -149,7 +149,8 @@ async function listCopies(id: string, size: number, changes: object = {}): Promi
     if (query.startsWith('WorkflowId IN') || query.startsWith('WorkflowType')) return { executions: [] };
     pages += 1;
     const from = Number(nextPageToken?.toString() ?? 0);
-    if (from === 1000) await gates.pass('list from 1000');
+    if (from === 1000 && !query.includes('ExecutionStatus = "Running" AND WorkflowType'))
+      await gates.pass('list from 1000');
     const to = Math.min(size, from + (pageSize || 1000));
     const executions = Array.from({ length: to - from }, (_, at) => ({
       ...original,
