@@ -112,7 +112,7 @@ test('a delegate in a row of a batch knows its earlier write', async () => {
 
 test('a row of a batch waits for a person before a reworded call', async () => {
   model.script({ lead: ['own:lost', 'own', 'own:lost'] });
-  const batch = await cadre.client.batch({ task: 'run-lead', rows: [{}] });
+  const batch = await cadre.client.batch({ id: randomUUID(), task: 'run-lead', rows: [{}] });
   const readQuestion = async () => (await cadre.client.inbox()).find(({ task }) => task.startsWith(batch.id));
   await until(async () => (await readQuestion()) !== undefined);
   expect([JSON.stringify(await readQuestion()), bank.payments.size]).toEqual([LOST, 1]);

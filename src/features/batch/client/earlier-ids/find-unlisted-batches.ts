@@ -1,5 +1,6 @@
 /** Finds the batches of 0.8.0, which are indexed only by a hash of their id or file. */
 import type { BatchInput } from '../../core/batch';
+import { isKeyError } from '../../../../core/errors/key-failure';
 import { COPY_OWNERS_FOLDER, type CopyOwner, unlessDamaged } from '../../../../storage/copies/copies';
 import { listCopies } from '../../../../storage/copies/find-copy';
 import { type DeletingStore, listByAge } from '../../../../storage/owner-folder';
@@ -29,8 +30,7 @@ export async function findUnlistedBatches(
 
 /** Returns the ids that a record of the index may belong to. */
 async function findIds(store: DeletingStore, name: string): Promise<string[]> {
-  // Another team of this store may have another key.
-  const content = await store.recall(name).catch(unlessDamaged);
+  const content = await store.recall(name).catch(unlessOfOtherTeam);
   if (content === undefined) return [];
   const text = Buffer.from(content).toString();
   if (!text.startsWith('{')) return [text];
@@ -40,9 +40,15 @@ async function findIds(store: DeletingStore, name: string): Promise<string[]> {
   const ids: string[] = [];
   for await (const owner of listCopies(store, ranges.artifact)) {
     const entry = `${COPY_OWNERS_FOLDER}/${owner}/given/${ranges.artifact.slice('sha256:'.length)}`;
-    const note = await store.recall(entry).catch(unlessDamaged);
+    const note = await store.recall(entry).catch(unlessOfOtherTeam);
     const { id } = note === undefined ? {} : fromRecord<Partial<CopyOwner>>(note);
     if (id !== undefined) ids.push(id);
   }
   return ids;
+}
+
+/** For `catch`. Another team of this store may have another key, also if this team has none. */
+function unlessOfOtherTeam(error: unknown): undefined {
+  if (isKeyError(error) && error.type !== 'KeyServiceUnavailable') return undefined;
+  return unlessDamaged(error);
 }
