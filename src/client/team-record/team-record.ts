@@ -130,7 +130,10 @@ async function explainFailedRead(client: Client, id: string, cause: unknown): Pr
     const fix = "Set `frontend.enableSchedules` to true in Temporal's dynamic configuration.";
     return new ServerError('AccessDenied', message, { cause, fix });
   }
-  if (!hasStatus(cause, GRPC_STATUS.deadlineExceeded) || !(await answers(client))) return cause;
+  // At the deadline, the server may cancel the request before the client does.
+  const hasTimedOut =
+    hasStatus(cause, GRPC_STATUS.deadlineExceeded) || hasStatus(cause, GRPC_STATUS.cancelled);
+  if (!hasTimedOut || !(await answers(client))) return cause;
   return new ServerError('ServerUnreachable', `Temporal answers, but has not described ${schedule}`, {
     cause,
     fix: "Temporal's own worker service answers for schedules. Check that it runs, and that `worker.enableScheduler` is true.",
