@@ -59,7 +59,10 @@ async function buildPage() {
 
 /** Moves the files of the mounted inbox into one module, which an app's bundler includes. */
 function packInbox() {
-  const files = { 'inbox.html': readFileSync(path.join(PAGE, 'inbox', 'inbox.html'), 'utf8') };
+  const files = {
+    'inbox.html': readFileSync(path.join(PAGE, 'inbox', 'inbox.html'), 'utf8'),
+    'icon.svg': readFileSync(path.join(PAGE, 'icon.svg'), 'utf8'),
+  };
   for (const name of ['inbox.js', 'inbox.css']) {
     files[name] = readFileSync(path.join(ASSETS, name), 'utf8');
     rmSync(path.join(ASSETS, name));

@@ -5,6 +5,7 @@ const TYPES = {
   'inbox.html': 'text/html; charset=utf-8',
   'inbox.js': 'text/javascript; charset=utf-8',
   'inbox.css': 'text/css; charset=utf-8',
+  'icon.svg': 'image/svg+xml',
 } as const;
 
 type Name = keyof typeof TYPES;

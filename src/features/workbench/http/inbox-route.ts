@@ -4,7 +4,7 @@
  * | request | answer |
  * |---|---|
  * | `GET` | the page |
- * | `GET ?file=NAME` | its script or its styles |
+ * | `GET ?file=NAME` | its script, its styles or its icon |
  * | `POST ?call=NAME` | a function of the page, as JSON |
  */
 import { CadreClient } from '../../../assembly/cadre-client';
