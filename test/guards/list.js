@@ -3041,7 +3041,7 @@ const EFFECTS = [
     },
   },
   {
-    title: 'machines with the same host name are told apart',
+    title: 'machines with the same host name count as different',
     file: 'src/client/deployment/queue.ts',
     text: 'machine === undefined || machine === here.machine',
     replacement: 'machine === undefined || here.machine.length > 0',

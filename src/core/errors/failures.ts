@@ -229,7 +229,7 @@ export const FAILURES = {
   },
   CodeChanged: {
     retryable: false,
-    fix: 'Deploy the earlier code again. The task then continues by itself, or at once with `cadre answer ID STEP retry`. If the calls are only reworded, use `accept` instead of `retry`, or `cadre accept` for many tasks. To undo the task, use `fail`. Calls must not depend on Date.now() or Math.random().',
+    fix: 'Deploy the earlier code again. The task then continues automatically, or at once with `cadre answer ID STEP retry`. If the calls are only reworded, use `accept` instead of `retry`, or `cadre accept` for many tasks. To undo the task, use `fail`. Calls must not depend on Date.now() or Math.random().',
   },
   TaskFull: {
     retryable: false,
