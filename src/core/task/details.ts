@@ -269,7 +269,7 @@ export function formatSpecialWait(failure: FailureInfo): string | undefined {
 }
 
 /** Returns the state of work whose undo asks a person. */
-export function formatUndoProblem({ type }: FailureInfo): string {
+function formatUndoProblem({ type }: FailureInfo): string {
   return type === UNDO_IS_LATE.type ? 'is not undone yet' : 'cannot be undone';
 }
 

@@ -31,7 +31,7 @@ export interface InboxAccess {
 }
 
 /** Number of tasks whose histories one page reads. */
-export const PAGE_TASKS = 20;
+const PAGE_TASKS = 20;
 
 export class TeamInbox implements InboxApi {
   /** `staff`: absent in the workbench, whose token allows everything. Staff get no advice for developers, and no blocked queues. */
