@@ -16,7 +16,10 @@ test('the README has at most 150 lines', () => {
   expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(150);
 });
 
-test('the README shows the file that the demo runs', () => {
-  const shown = codeBlocks('README.md').find(({ language }) => language === 'ts');
-  expect(shown?.code).toBe(read('examples/trip/cadre.config.ts'));
+test('the README shows the agent and the team of examples/trip', () => {
+  const shown = codeBlocks('README.md').filter(({ language }) => language === 'ts');
+  expect(shown.map(({ code }) => code)).toEqual([
+    read('examples/trip/concierge.ts'),
+    read('examples/trip/cadre.config.ts'),
+  ]);
 });
