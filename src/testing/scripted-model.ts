@@ -19,7 +19,7 @@ import { digest } from '../util/digest';
 import { addressOf, listen, writePiece } from './loopback';
 import { ContextWindow } from './scripted-model/context-window';
 import { imitateModel } from './scripted-model/imitate';
-import { PromptCache } from './scripted-model/prompt-cache';
+import { PromptCache, checkBreakpoints } from './scripted-model/prompt-cache';
 import {
   type Cut,
   type Script,
@@ -33,6 +33,7 @@ import type { BoundThinking } from './scripted-model/strict/bound-thinking';
 import { checkStrictly } from './scripted-model/strict/check-strictly';
 import { checkItems } from './scripted-model/strict/history-rules';
 import { type Wire, findWire } from './scripted-model/wires';
+import { withoutBreakpoints } from './without-breakpoints';
 
 export type {
   Cut,
@@ -251,7 +252,8 @@ export class ScriptedModel {
       const json = sent.toString();
       const body: unknown = JSON.parse(json);
       if (!isRecord(body)) return new BadRequest('Expected a JSON object');
-      const parsed = parse(body);
+      const parsed = parse(withoutBreakpoints(body));
+      checkBreakpoints(body);
       const turn = parsed.messages.filter(({ role }) => role === 'assistant').length + 1;
       const call = this.calls.length + this.droppedCalls + 1;
       const request = { call, turn, format, ...parsed, bytes: sent.length, body };

@@ -1,7 +1,6 @@
 /** Converts between scripts and Anthropic's Messages API. */
 import { isRecord } from '../../core/values/json';
 import { filesIn } from './files';
-import { checkBreakpoints } from './prompt-cache';
 import { type WholeAnswer, piecesOf } from './reply';
 import { BadRequest, type ParsedRequest, type ScriptedMessage, given, listOf, textOf } from './request';
 import { UNBOUND_SIGNATURE } from './strict/bound-thinking';
@@ -32,7 +31,6 @@ export function parseAnthropic(body: Readonly<Record<string, unknown>>): ParsedR
   if (typeof maximum !== 'number') throw new BadRequest('max_tokens: Field required');
   if (sent.length === 0) throw new BadRequest('messages: at least one message is required');
   const messages = sent.flatMap(messagesOf);
-  checkBreakpoints(body);
   const tools = listOf(body['tools']).filter(isRecord).map(toolOf);
   return {
     model: textOf(model),

@@ -225,14 +225,18 @@ function toolCallDeltas(
   ];
 }
 
-function usageOf({ usage, rawUsage }: WholeAnswer): unknown {
+function usageOf({ usage, rawUsage, cacheWrites }: WholeAnswer): unknown {
+  const written = Object.values(cacheWrites).reduce((sum, tokens) => sum + tokens);
   const { cachedTokens, outputTokens } = usage;
   const inputTokens = numberOf(rawUsage?.['prompt_tokens']) ?? usage.inputTokens;
   return {
     prompt_tokens: inputTokens,
     completion_tokens: outputTokens,
     total_tokens: inputTokens + outputTokens,
-    prompt_tokens_details: { cached_tokens: cachedTokens },
+    prompt_tokens_details: {
+      cached_tokens: cachedTokens,
+      ...(written > 0 && { cache_write_tokens: written }),
+    },
     ...rawUsage,
   };
 }

@@ -1,4 +1,5 @@
 /** Replies of a script, and their default values. */
+import { withoutBreakpoints } from '../without-breakpoints';
 import { inputTokensOf } from './files';
 import { type CacheUsage, NO_CACHE, type PromptCache } from './prompt-cache';
 import type { ScriptedRequest, ScriptedToolCall } from './request';
@@ -7,13 +8,13 @@ import type { BoundThinking } from './strict/bound-thinking';
 /** Token usage that a reply reports. */
 export interface ScriptedUsage {
   /**
-   * All input tokens, including cached ones. Default: a quarter of the request's bytes without files, and up
-   * to 1,000 per file.
+   * All input tokens, including cached ones. Default: a quarter of the request's bytes without files and
+   * cache breakpoints, and up to 1,000 per file.
    */
   readonly inputTokens?: number;
   /**
-   * Input tokens that were read from a cache. Default 0. If neither this nor `inputTokens` is set, requests in
-   * Anthropic's format are cached at their breakpoints.
+   * Input tokens that were read from a cache. Default 0. If neither this nor `inputTokens` is set, the prompt
+   * caches of Claude and of OpenAI's models are simulated by their documented rules.
    */
   readonly cachedTokens?: number;
   /** Output tokens. Default: a quarter of the reply's characters. */
@@ -120,8 +121,8 @@ export function wholeAnswer(
   { sign, dropped }: BoundThinking,
 ): WholeAnswer {
   const isScripted = (answer.usage?.inputTokens ?? answer.usage?.cachedTokens) !== undefined;
-  const { read, written } =
-    request.format === 'anthropic' && !isScripted ? cache.use(request.body) : NO_CACHE;
+  const { read, written } = isScripted ? NO_CACHE : cache.use(request.body);
+  const cacheTokens = Object.values(written).reduce((sum, tokens) => sum + tokens, read);
   const { text, toolCalls } = said(answer, request);
   const called = toolCalls.map((one, index) => ({ id: `call_${request.call}_${index + 1}`, ...one }));
   const { commentary = '', reasoning = '', refusal = '', rawFinish, rawUsage } = answer;
@@ -145,16 +146,20 @@ export function wholeAnswer(
     rawFinish,
     rawUsage,
     usage: {
-      inputTokens: inputTokensOf(
-        request.bytes,
-        request.messages.flatMap(({ files = [] }) => files),
-      ),
+      inputTokens: Math.max(countInputTokens(request), cacheTokens),
       cachedTokens: read,
       outputTokens: Math.ceil(length / CHARACTERS_A_TOKEN),
       ...answer.usage,
     },
     cacheWrites: written,
   };
+}
+
+/** Breakpoints are not part of the prompt, so they cost no tokens. */
+function countInputTokens({ bytes, body, messages }: ScriptedRequest): number {
+  const markerBytes = JSON.stringify(body).length - JSON.stringify(withoutBreakpoints(body)).length;
+  const files = messages.flatMap((message) => message.files ?? []);
+  return inputTokensOf(bytes - markerBytes, files);
 }
 
 function said(

@@ -243,7 +243,8 @@ function outputOf(answer: WholeAnswer, body: Fields): readonly Fields[] {
   return isEncrypted ? items : items.map(({ encrypted_content: _stored, ...item }) => item);
 }
 
-function responseOf({ id, model, finish, usage }: WholeAnswer, output: readonly Fields[]): Fields {
+function responseOf(answer: WholeAnswer, output: readonly Fields[]): Fields {
+  const { id, model, finish, usage } = answer;
   const reason = { length: 'max_output_tokens', 'content-filter': 'content_filter' }[finish as string];
   return {
     id: `resp_${id}`,
@@ -256,11 +257,19 @@ function responseOf({ id, model, finish, usage }: WholeAnswer, output: readonly 
     output,
     usage: {
       input_tokens: usage.inputTokens,
-      input_tokens_details: { cached_tokens: usage.cachedTokens },
+      input_tokens_details: { cached_tokens: usage.cachedTokens, ...describeWrites(answer) },
       output_tokens: usage.outputTokens,
       output_tokens_details: { reasoning_tokens: 0 },
       total_tokens: usage.inputTokens + usage.outputTokens,
     },
+  };
+}
+
+function describeWrites({ cacheWrites: { '30m': short, '12h': long } }: WholeAnswer): Fields {
+  if (short + long === 0) return {};
+  return {
+    cache_write_tokens: short + long,
+    cache_write_tokens_details: { ttl_30m_tokens: short, ttl_12h_tokens: long },
   };
 }
 

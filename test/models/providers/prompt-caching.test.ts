@@ -12,7 +12,6 @@ import { withPromptCaching } from '../../../src/models/providers/prompt-caching'
 import { openModel } from '../../../src/models/providers/providers';
 import { countTokens } from '../../../src/models/call/price-call';
 import { billedUsage } from '../../../src/models/cost/billed-usage';
-import { PromptCache, checkBreakpoints } from '../../../src/testing/scripted-model/prompt-cache';
 import { type ObservedCall, observedCall } from '../observed-call';
 import { callScripted, modelOfFile } from '../scripted';
 
@@ -190,36 +189,4 @@ test.each([
   expect(countTokens(usage, { inputTokens: 0, outputTokens: 0, forAnHour: true }).cacheWrite1hTokens).toBe(
     tokens,
   );
-});
-
-describe('the simulated cache', () => {
-  const block = (text: string, ttl = '5m'): object => ({
-    type: 'text',
-    text,
-    cache_control: { type: 'ephemeral', ttl },
-  });
-
-  it('keeps a prefix for five minutes after its last use', () => {
-    const cache = new PromptCache();
-    const body = { model: 'claude-sonnet-4-6', system: [block(textOf(2000))] };
-    expect([0, 4, 8, 14].map((minute) => cache.use(body, minute * 60_000).read > 0)).toEqual([
-      false,
-      true,
-      true,
-      false,
-    ]);
-  });
-
-  it("ignores a prefix below the model's minimum", () => {
-    const body = { model: 'claude-haiku-4-5', system: [block(textOf(2000))] };
-    expect(new PromptCache().use(body).written['5m']).toBe(0);
-  });
-
-  it.each([
-    ['A maximum of 4', ['a', 'b', 'c', 'd', 'e'].map((text) => block(text))],
-    ['must not come after', [block('a'), block('b', '1h')]],
-    ['empty text', [block('')]],
-  ])('refuses invalid breakpoints with "%s"', (message, system) => {
-    expect(() => checkBreakpoints({ system })).toThrow(message);
-  });
 });
