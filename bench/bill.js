@@ -6,7 +6,7 @@ const { CadreClient, FileArtifactStore } = require('../dist/client');
 const { ELECTION_WORKFLOW } = require('../dist/core/naming/names');
 const { ScriptedModel } = require('../dist/testing');
 const { Meter } = require('./bill/meter');
-const { tablesOf, updatePage } = require('./bill/page');
+const { tablesOf } = require('./bill/tables');
 const { DELEGATE_NAMES, SUPERVISOR, TOOL_NAMES } = require('./delegates/team');
 const { printTable } = require('./measure');
 const { Workers } = require('./peers/children');
@@ -82,4 +82,4 @@ async function countTasks(client, meter, atOnce) {
   return { actions, requests: requests.length };
 }
 
-module.exports = { run, publish: updatePage };
+module.exports = { run };

@@ -15,6 +15,11 @@ function formatCount(value) {
   return Number.isFinite(value) ? Math.round(value).toLocaleString('en-US') : '-';
 }
 
+/** Formats a ratio. It appears as a dash if one of its figures is missing. */
+function formatRatio(value) {
+  return Number.isFinite(value) ? value.toFixed(2) : '-';
+}
+
 /** Each of the `rows` is a name, and a function that returns the figure of a system. */
 function makeTable(title, rows, systems, format = formatFigure) {
   return [
@@ -23,4 +28,4 @@ function makeTable(title, rows, systems, format = formatFigure) {
   ];
 }
 
-module.exports = { formatCount, makeTable, median, sum };
+module.exports = { formatCount, formatRatio, makeTable, median, sum };

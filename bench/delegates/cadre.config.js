@@ -1,25 +1,17 @@
 const { z } = require('zod');
 const { defineTask, defineTeam, modelAgent } = require('../../dist');
+const { defineTool, topicInput } = require('./cadre-tools');
 const { DELEGATE, DELEGATE_NAMES, SUPERVISOR, TOOL_NAMES } = require('./team');
-const { tools } = require('./tools');
 
 const model = 'compatible/team';
-const input = z.object({ topic: z.string() });
-const heartbeatTimeout = process.env.HEARTBEAT_TIMEOUT;
-const settings = heartbeatTimeout === undefined ? { model } : { model, policy: { heartbeatTimeout } };
-
-function defineTool(name) {
-  const effect = name === 'book' ? 'write' : 'read';
-  return { description: name, input, effect, trusted: true, run: tools[name] };
-}
 
 const delegates = DELEGATE_NAMES.map((name) =>
   modelAgent({
     name,
     description: name,
-    ...settings,
+    model,
     instructions: DELEGATE,
-    input,
+    input: topicInput,
     tools: Object.fromEntries(TOOL_NAMES.map((tool) => [tool, defineTool(tool)])),
   }),
 );
@@ -27,7 +19,7 @@ const delegates = DELEGATE_NAMES.map((name) =>
 const supervisor = modelAgent({
   name: 'supervisor',
   description: 'Organises a trip',
-  ...settings,
+  model,
   instructions: SUPERVISOR,
   agents: delegates,
 });

@@ -1,4 +1,5 @@
 /** The parts of the delegates benchmark, and their order. */
+const { ok } = require('node:assert');
 const { rotated } = require('../measure');
 const { mapConcurrently } = require('../peers/work');
 
@@ -21,21 +22,23 @@ function listLoads({ rounds, singleRounds, inSequence, atOnce, wide }) {
 
 /**
  * Starts the systems, and returns their samples by the name of the part. A system runs only the `parts` of its
- * set-up, each at most `maxRounds` times.
+ * set-up, each at most `maxRounds` times. `attempt(title, work)` runs a part that may fail.
  */
-async function measure(systems, sizes) {
-  const began = performance.now();
-  const report = (part) => console.error(`  ${Math.round((performance.now() - began) / 1000)} s: ${part}`);
+async function measure(systems, { sizes, attempt, report }) {
   const samples = new Map(systems.map((system) => [system, {}]));
   const select = (part) => systems.filter(({ setup }) => setup.parts.includes(part));
 
   /** Alternates between the systems, so that a change of the machine's speed affects all. */
   async function sampleInTurns(part, rounds, takeSample) {
+    const failed = new Set();
     for (const system of select(part)) samples.get(system)[part] = [];
     for (let round = 0; round < rounds; round += 1) {
       const remaining = select(part).filter(({ setup }) => round < (setup.maxRounds ?? rounds));
-      for (const system of rotated(remaining, round))
-        samples.get(system)[part].push(await takeSample(system));
+      for (const system of rotated(remaining, round).filter((each) => !failed.has(each))) {
+        const sample = await attempt(`${system.setup.title}, ${part}`, () => takeSample(system));
+        if (sample === undefined) failed.add(system);
+        else samples.get(system)[part].push(sample);
+      }
     }
     report(part);
   }
@@ -44,7 +47,8 @@ async function measure(systems, sizes) {
   async function sampleAtOnce(part, takeSamples) {
     await Promise.all(
       select(part).map(async (system) => {
-        samples.get(system)[part] = await takeSamples(system);
+        const taken = await attempt(`${system.setup.title}, ${part}`, () => takeSamples(system));
+        samples.get(system)[part] = taken ?? [];
       }),
     );
     report(part);
@@ -59,6 +63,7 @@ async function measure(systems, sizes) {
   await sampleAtOnce('long', async (system) => [await countLongTask(system)]);
   await sampleAtOnce('cancellations', measureCancellations);
   await sampleInTurns('recoveries', sizes.rounds, measureRecovery);
+  await sampleAtOnce('takeovers', async (system) => [await measureTakeover(system)]);
   return [...samples].map(([{ setup }, parts]) => ({ name: setup.name, title: setup.title, ...parts }));
 }
 
@@ -92,6 +97,30 @@ async function measureRecovery(system) {
   const killedAt = performance.now();
   await Promise.all([system.killAndRestart(), running]);
   return performance.now() - killedAt;
+}
+
+/**
+ * Kills one of two running workers. Returns the times in ms until the other has `repeated` the last interrupted call,
+ * and until the `result`. The second worker starts after the delegates, so that the first one has the workflow.
+ */
+async function measureTakeover(system) {
+  const { promise: reporting, resolve: onReporting } = Promise.withResolvers();
+  let starting;
+  let repeatedAt;
+  const running = system.runTask({
+    ...SLOW,
+    beforeDelegateCall: () => (starting ??= system.startSecondWorker()),
+    onReporting,
+    onRepeat: () => (repeatedAt = performance.now()),
+  });
+  const callers = await Promise.race([reporting, running]);
+  // Each call of the plugin can go to either worker.
+  const victim = callers.includes('first') ? system.worker : system.secondWorker;
+  const killedAt = performance.now();
+  process.kill(victim.pid, 'SIGKILL');
+  await running;
+  ok(repeatedAt !== undefined, 'Expected the kill to interrupt a model call');
+  return { repeated: repeatedAt - killedAt, result: performance.now() - killedAt };
 }
 
 module.exports = { measure };

@@ -12,8 +12,8 @@ const README = join(__dirname, '..', '..', 'README.md');
 const SPEED_TABLE = /^(## Speed\n(?:[^#|\n].*\n|\n)*)(?:\|.*\n)+/m;
 
 function fillPage(page, saved) {
-  const { main, long } = tablesOf(saved.results);
-  return fillMarkers(page, 'delegates', saved, { main, long });
+  const { main, bill } = tablesOf(saved.results);
+  return fillMarkers(page, 'delegates', saved, { main, bill });
 }
 
 function fillReadme(readme, { results }) {

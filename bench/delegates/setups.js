@@ -5,20 +5,25 @@ const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
 const PEERS = join(__dirname, '..', 'peers', 'delegates');
 
 const LOADS = ['one', 'many', 'wide', 'slowOne', 'slowMany'];
-const CADRE = {
-  app: join(__dirname, 'cadre-app.js'),
-  worker: [CLI, 'worker', '--config', join(__dirname, 'cadre.config.js')],
-  hasDatabase: true,
-};
 
+const cadrePrograms = (folder) => ({
+  app: join(folder, 'cadre-app.js'),
+  worker: [CLI, 'worker', '--config', join(folder, 'cadre.config.js')],
+});
+const pluginPrograms = (folder) => ({
+  app: join(folder, 'plugin-app.js'),
+  worker: [join(folder, 'plugin-worker.js')],
+});
+
+/** `bill` has the programs that run the workloads of the model's bill. */
 const SETUPS = [
-  { ...CADRE, name: 'cadre', title: 'Cadre', parts: [...LOADS, 'long', 'cancellations', 'recoveries'] },
   {
-    ...CADRE,
-    name: 'cadre-15',
-    title: 'Cadre, 15 s timeout',
-    environment: { HEARTBEAT_TIMEOUT: '15 seconds' },
-    parts: ['long', 'cancellations'],
+    name: 'cadre',
+    title: 'Cadre',
+    ...cadrePrograms(__dirname),
+    bill: cadrePrograms(join(__dirname, 'bill')),
+    hasDatabase: true,
+    parts: [...LOADS, 'long', 'cancellations', 'recoveries', 'takeovers'],
   },
   {
     name: 'hand',
@@ -31,9 +36,9 @@ const SETUPS = [
   {
     name: 'plugin',
     title: "Temporal's plugin",
-    app: join(PEERS, 'plugin-app.js'),
-    worker: [join(PEERS, 'plugin-worker.js')],
-    parts: [...LOADS, 'long', 'recoveries'],
+    ...pluginPrograms(PEERS),
+    bill: pluginPrograms(join(PEERS, 'bill')),
+    parts: [...LOADS, 'long', 'recoveries', 'takeovers'],
     // A round of the plugin takes as long as a round of all other systems together.
     maxRounds: 1,
   },
@@ -41,10 +46,11 @@ const SETUPS = [
     name: 'dbos',
     title: 'DBOS',
     app: join(PEERS, 'dbos.js'),
+    bill: { app: join(PEERS, 'bill', 'dbos.js') },
     hasDatabase: true,
     parts: [...LOADS, 'long', 'recoveries'],
   },
-  { name: 'ai-sdk', title: 'AI SDK alone', app: join(PEERS, 'ai-sdk.js'), parts: LOADS },
+  { name: 'ai-sdk', title: 'AI SDK alone', app: join(PEERS, 'ai-sdk.js'), bill: { app: join(PEERS, 'bill', 'ai-sdk.js') }, parts: LOADS },
 ];
 
 /** True if the system needs the packages in bench/peers/delegates. */

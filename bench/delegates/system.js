@@ -58,11 +58,17 @@ class System {
   async runTask(options) {
     const task = this.world.expect(options);
     const began = performance.now();
-    const { answer, error } = await this.#requestTask(task.id);
+    const answer = await this.run(task.id);
     const time = performance.now() - began;
-    if (error !== undefined) throw new Error(`${this.setup.title}: ${error}`);
     task.check(answer);
     return time;
+  }
+
+  /** Sends a request to the app, and returns its answer. */
+  async run(id, input) {
+    const { answer, error } = await this.#requestTask(id, input);
+    if (error !== undefined) throw new Error(`${this.setup.title}: ${error}`);
+    return answer;
   }
 
   /** Starts a task, and cancels it `after` ms later. Returns the time in ms from then to its end. */
@@ -91,7 +97,16 @@ class System {
     await once(this.app, 'exit');
     await this.#startApp();
     // The new process recovers these tasks at its start. The request only waits for their results.
-    for (const id of this.#open.keys()) this.app.send(id);
+    for (const id of this.#open.keys()) this.app.send({ id });
+  }
+
+  /** Starts a worker with another data folder, as on another machine. The model knows it as the caller `second`. */
+  async startSecondWorker() {
+    this.secondWorker = await this.#spawnWorker({
+      CADRE_DATA: mkdtempSync(join(this.folder, 'second-')),
+      MODEL_URL: this.world.secondUrl,
+      CADRE_MODEL_URL: this.world.secondUrl,
+    });
   }
 
   /** Returns the `times` of the tasks that `work` runs, and what all processes have used for them. */
@@ -116,23 +131,27 @@ class System {
   }
 
   async stop() {
-    await Promise.all([this.apps?.stop(), this.worker?.stop()]);
+    await Promise.all([this.apps?.stop(), this.worker?.stop(), this.secondWorker?.stop()]);
     await Promise.all(Object.values(this.servers).map((server) => server.stop()));
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  async #requestTask(id) {
+  async #requestTask(id, input) {
     const outcome = await new Promise((resolve) => {
       this.#open.set(id, resolve);
-      this.app.send(id);
+      this.app.send({ id, input });
     });
     this.#open.delete(id);
     return outcome;
   }
 
   async #startWorker() {
-    this.worker = await start(process.execPath, this.setup.worker, {
-      env: { ...cleanEnvironment(), ...this.environment },
+    this.worker = await this.#spawnWorker();
+  }
+
+  #spawnWorker(environment) {
+    return start(process.execPath, this.setup.worker, {
+      env: { ...cleanEnvironment(), ...this.environment, ...environment },
       cwd: this.folder,
       ready: this.servers.temporal.checkWorker,
     });

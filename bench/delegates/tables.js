@@ -1,7 +1,10 @@
 /** Turns the results of the delegates benchmark into tables, with one column per system. */
-const { formatCount, makeTable, median, sum } = require('../figures');
+const { formatCount, formatRatio, makeTable, median, sum } = require('../figures');
+const { makeBillGoals, makeBillTable } = require('./bill/tables');
 
 const DELEGATES = 4;
+/** The highest accepted ratio of Cadre's CPU time per task to that of Temporal by hand. A test checks the saved run. */
+const CPU_GUARD = 2;
 const PROCESSES = { app: 'app', worker: 'worker', postgres: 'PostgreSQL', temporal: 'Temporal' };
 
 // These functions return a figure of a system. `load` names its samples, each with the `times` of its tasks.
@@ -12,8 +15,9 @@ const perTask = (load, read) => (system) =>
 const allCpu = (load) => perTask(load, ({ cpu }) => sum(Object.values(cpu)));
 const counted = (load, key, unit = 1) => perTask(load, ({ used }) => used[key] / unit);
 const requests = (load) => perTask(load, ({ used }) => used.calls + used.polls);
-const memory = ({ many, slowMany }) => Math.max(...[...many, ...slowMany].map((sample) => sample.memory));
+const memory = ({ many, slowMany }) => Math.max(0, ...[...many, ...slowMany].map((sample) => sample.memory));
 const recovery = ({ recoveries = [] }) => median(recoveries);
+const takeover = (until) => (system) => median((system.takeovers ?? []).map((sample) => sample[until]));
 const longActions = counted('long', 'actions');
 
 const listMainRows = ({ atOnce }) => [
@@ -31,6 +35,7 @@ const listMainRows = ({ atOnce }) => [
   ['billed actions per task, 10 s model', longActions],
   ["Temporal's history per task, KB", counted('one', 'historyBytes', 1000)],
   ['from a kill and a restart to the result, ms', recovery],
+  ['killed worker, another machine continues: ms to the result', takeover('result')],
 ];
 
 const LONG_ROWS = [
@@ -67,17 +72,18 @@ function listWidthRows({ wide }) {
 }
 
 function compare(title, figure, [system, peer], goal) {
-  return [title, (figure(system) / figure(peer)).toFixed(2), goal];
+  return [title, formatRatio(figure(system) / figure(peer)), goal];
 }
 
 function makeCostGoals({ cadre, hand, plugin, dbos }) {
   return [
     ["Cadre's cost and recovery (lower is better)", 'measured', 'goal'],
-    ['billed actions with a 10 s model and default settings', longActions(cadre), 22],
+    ['billed actions with a 10 s model and default settings', formatCount(longActions(cadre)), 22],
     compare('the same relative to the plugin', longActions, [cadre, plugin], 0.7),
     compare('from a kill and a restart to the result, relative to DBOS', recovery, [cadre, dbos], 1),
-    ['new PostgreSQL connections per task, 10 s model', counted('long', 'connections')(cadre), 0],
-    compare('CPU per task, relative to Temporal by hand', allCpu('one'), [cadre, hand], 1.4),
+    ['from a kill until another machine repeats the model calls, ms', formatCount(takeover('repeated')(cadre)), '7,000'],
+    ['new PostgreSQL connections per task, 10 s model', formatCount(counted('long', 'connections')(cadre)), 0],
+    compare('CPU per task, relative to Temporal by hand (a guard)', allCpu('one'), [cadre, hand], CPU_GUARD.toFixed(1)),
   ];
 }
 
@@ -99,11 +105,12 @@ function makeGoals({ cadre, plugin, 'ai-sdk': alone }, { atOnce }) {
 
 const indexByName = (systems) => Object.fromEntries(systems.map((system) => [system.name, system]));
 
-/** Returns the tables by name. `main` and `long` have markers in docs/performance.md. */
-function tablesOf({ sizes, systems }) {
+/** Returns the tables by name. `main` and `bill` have markers in docs/performance.md. */
+function tablesOf({ sizes, systems, failures = [] }) {
   const byName = indexByName(systems);
   const has = (...names) => names.every((name) => name in byName);
   const select = (part) => systems.filter((system) => part in system);
+  const peers = select('bills').filter(({ name }) => name !== 'cadre');
   return {
     main: makeTable('a supervisor with four delegates', listMainRows(sizes), select('many')),
     ...(has('cadre', 'plugin', 'ai-sdk') && { goals: makeGoals(byName, sizes) }),
@@ -111,22 +118,24 @@ function tablesOf({ sizes, systems }) {
     width: makeTable('per delegate, instant model', listWidthRows(sizes), select('wide')),
     long: makeTable('one task, 10 s model', LONG_ROWS, select('long'), formatCount),
     ...(has('cadre', 'hand', 'plugin', 'dbos') && { cost: makeCostGoals(byName) }),
+    bill: makeBillTable(select('bills'), sizes),
+    ...(has('cadre') && peers.length > 0 && { billGoals: makeBillGoals(byName.cadre, peers, sizes) }),
+    ...(failures.length > 0 && {
+      failures: [['failed part', 'error'], ...failures.map(({ part, message }) => [part, message])],
+    }),
   };
 }
 
 /** Returns the table of README.md. It needs a run of all systems. */
 function makeReadmeTable({ sizes, systems }) {
-  const { cadre, 'cadre-15': cadre15, plugin, dbos, 'ai-sdk': alone } = indexByName(systems);
+  const { cadre, plugin, dbos, 'ai-sdk': alone } = indexByName(systems);
   const rows = [
     ['one task, instant model: ms', time('one')],
     ['its CPU time: ms', allCpu('one')],
     [`${sizes.atOnce} tasks at once, 1 s per model call: ms`, timeOfAll('slowMany')],
     ['from a kill and a restart to the result: ms', recovery],
+    ['killed worker, another machine continues: ms to the result', takeover('result')],
     ['actions that Temporal Cloud bills, 10 s per model call', longActions],
-    [
-      "the same with Cadre's `heartbeatTimeout` at 15 s",
-      (system) => longActions(system === cadre ? cadre15 : system),
-    ],
   ];
   return makeTable('lower is better', rows, [
     cadre,
@@ -136,4 +145,4 @@ function makeReadmeTable({ sizes, systems }) {
   ]);
 }
 
-module.exports = { makeReadmeTable, tablesOf };
+module.exports = { CPU_GUARD, makeReadmeTable, tablesOf };

@@ -22,12 +22,17 @@ function makeCall(name, topic) {
 class ExpectedTask {
   modelCalls = 0;
   bookings = [];
-  #reports = 0;
+  /** The worker that made each last call of a delegate: `first` or `second`. */
+  #reporters = [];
 
-  /** `latency` is the time of a model call in ms. `onReporting` runs when all delegates are in their last call. */
-  constructor(id, { delegates, latency, onReporting }) {
-    Object.assign(this, { id, latency, onReporting });
+  /**
+   * `latency` is the time of a model call in ms. Each model call of a delegate waits for `beforeDelegateCall()`.
+   * `onReporting(callers)` runs when all delegates are in their last call. `onRepeat` runs if such a call comes again.
+   */
+  constructor(id, { delegates, latency, ...hooks }) {
+    Object.assign(this, { id, latency }, hooks);
     this.topics = Array.from({ length: delegates }, (_, at) => `${id}-${at}`);
+    this.neededCalls = 2 + delegates * (TOOL_NAMES.length + 1);
     this.answer = `Summary of ${id}: ${FINDINGS}`;
   }
 
@@ -39,11 +44,12 @@ class ExpectedTask {
     return { content: isComplete ? this.answer : WRONG };
   }
 
-  delegate(topic, results) {
+  delegate(topic, results, caller = 'first') {
     const next = TOOL_NAMES[results.length];
     if (next !== undefined) return { tool_calls: [makeCall(next, topic)] };
-    this.#reports += 1;
-    if (this.#reports === this.topics.length) this.onReporting?.();
+    this.#reporters.push(caller);
+    if (this.#reporters.length === this.topics.length) this.onReporting?.(this.#reporters);
+    if (this.#reporters.length > this.topics.length) this.onRepeat?.();
     const isComplete = TOOL_NAMES.every((tool, at) => results[at].includes(makeResult(tool, topic)));
     return { content: isComplete ? makeReport(topic) : WRONG };
   }
@@ -53,7 +59,7 @@ class ExpectedTask {
     strictEqual(answer, this.answer);
     strictEqual(this.bookings.length, this.topics.length);
     deepStrictEqual(new Set(this.bookings), new Set(this.topics));
-    const needed = 2 + this.topics.length * (TOOL_NAMES.length + 1);
+    const needed = this.neededCalls;
     const interrupted = this.onReporting ? this.topics.length : 0;
     ok(this.modelCalls <= needed + interrupted, `Expected ${needed} model calls, got ${this.modelCalls}`);
   }
@@ -90,7 +96,9 @@ async function startWorld() {
     const task = tasks.get(id);
     task.modelCalls += 1;
     const results = messages.filter(({ role }) => role === 'tool').map(({ content }) => content);
-    const reply = topic === id ? task.supervise(results) : task.delegate(topic, results);
+    const caller = request.url.startsWith('/second/') ? 'second' : 'first';
+    if (topic !== id && task.beforeDelegateCall) await task.beforeDelegateCall();
+    const reply = topic === id ? task.supervise(results) : task.delegate(topic, results, caller);
     if (task.latency > 0) await delay(task.latency);
     respond(response, reply, { isStream, requestBytes: body.length });
   };
@@ -100,6 +108,7 @@ async function startWorld() {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
     url: `http://127.0.0.1:${server.address().port}/v1`,
+    secondUrl: `http://127.0.0.1:${server.address().port}/second/v1`,
     expect(options) {
       const task = new ExpectedTask(`trip${tasks.size}`, options);
       tasks.set(task.id, task);

@@ -6,8 +6,8 @@ const { fillMarkers, rewritePage } = require('../performance-page');
 const { tablesOf } = require('./tables');
 
 function fillPage(page, saved) {
-  const { actions, writes } = tablesOf(saved.results);
-  return fillMarkers(page, 'real-work', saved, { actions, writes });
+  const { actions } = tablesOf(saved.results);
+  return fillMarkers(page, 'real-work', saved, { actions });
 }
 
 function updatePage() {

@@ -1,9 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fillPage } from '../../bench/bill/page';
 import { parseBilledActions } from '../../bench/billed-actions';
-
-const read = (file: string): string => readFileSync(join(__dirname, '..', '..', file), 'utf8');
 
 test('the benchmarks count neither the two upserts nor other namespaces', () => {
   const line = (type: string, count: number, namespace = 'default'): string =>
@@ -15,9 +10,4 @@ test('the benchmarks count neither the two upserts nor other namespaces', () => 
     line('command_UpsertWorkflowSearchAttributes', 1),
   ];
   expect(parseBilledActions(metrics.join('\n'))).toEqual({ command_ScheduleActivityTask: 6 });
-});
-
-test('the performance page shows the saved run of the bill benchmark', () => {
-  const page = read('docs/performance.md');
-  expect(fillPage(page, JSON.parse(read('bench/results/bill.json')))).toBe(page);
 });

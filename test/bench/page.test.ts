@@ -27,6 +27,7 @@ const SAVED = {
 };
 
 test.each([
+  '| instant model | 0.20 |',
   '| Cadre with a budget | 500 | 1,000 / 500 / 100 | 0.50 | 2.0 | 300 |',
   '| Restate, lanes | 250 | 250 | 0.25 | 2.0 | 300 |',
 ])('the tables of the real-work benchmark have the row %s', (row) => {
@@ -34,12 +35,9 @@ test.each([
   expect(tables.join('\n')).toContain(row);
 });
 
-test.each(['| instant model | 0.20 |', '| a turn | 21 |'])(
-  'a saved run fills the performance page with %s',
-  (row) => {
-    expect(fillPage(PAGE, SAVED)).toContain(row);
-  },
-);
+test('a saved run fills the performance page with the billed actions', () => {
+  expect(fillPage(PAGE, SAVED)).toContain('| a turn | 21 |');
+});
 
 test('a second run replaces the tables of the first', () => {
   const earlier = { ...SAVED, results: { ...SAVED.results, actions: [] } };

@@ -3,23 +3,16 @@ import { DBOS } from '@dbos-inc/dbos-sdk';
 import { durableCalls } from '@dbos-inc/vercel-ai';
 import { wrapLanguageModel } from 'ai';
 import { serveTasks } from '../../delegates/serve.js';
-import { tools } from '../../delegates/tools.js';
 import { runDelegate, runSupervisor } from './agents.js';
+import { callTool, launch } from './dbos-runtime.js';
 import { provider } from './provider.js';
 
 const model = wrapLanguageModel({ model: provider('team'), middleware: durableCalls() });
-const callTool = (name, input) => DBOS.runStep(() => tools[name](input), { name });
 
 const delegate = DBOS.registerWorkflow((input) => runDelegate(model, input, callTool), { name: 'delegate' });
 const trip = DBOS.registerWorkflow((prompt) => runSupervisor(model, prompt, delegate), { name: 'trip' });
 
-DBOS.setConfig({
-  name: 'travel',
-  systemDatabaseUrl: process.env.DATABASE_URL,
-  logLevel: 'error',
-  runAdminServer: false,
-});
-await DBOS.launch();
+await launch();
 
 serveTasks(async (id) => {
   const handle = await DBOS.startWorkflow(trip, { workflowID: id })(id);

@@ -6,7 +6,7 @@ import { runDelegate, runSupervisor } from './agents.js';
 const tools = proxyActivities({ startToCloseTimeout: '1 minute' });
 const callTool = (name, input) => tools[name](input);
 
-/** With the default of 10 minutes, a call of a killed worker would wait that long. This is Cadre's heartbeat timeout. */
+/** With the default of 10 minutes, a call of a killed worker would wait that long. */
 const provider = new TemporalProvider({ languageModel: { startToCloseTimeout: '15 seconds' } });
 
 export function trip(prompt) {

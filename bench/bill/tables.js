@@ -1,9 +1,5 @@
-/**
- * Fills this benchmark's tables in docs/performance.md from the saved result. A saved run does this. To do it alone,
- * run `node bench/bill/page.js`.
- */
+/** Turns the results of the bill benchmark into tables. */
 const { median, sum } = require('../figures');
-const { fillMarkers, rewritePage } = require('../performance-page');
 
 /** Temporal Cloud's limits per second for one unit of provisioned capacity. */
 const LIMITS = { actions: 500, requests: 1500 };
@@ -48,14 +44,4 @@ function tablesOf({ tasks, together }) {
   };
 }
 
-function fillPage(page, saved) {
-  return fillMarkers(page, 'bill', saved, tablesOf(saved.results));
-}
-
-function updatePage() {
-  rewritePage('bill', fillPage);
-}
-
-module.exports = { fillPage, tablesOf, updatePage };
-
-if (require.main === module) updatePage();
+module.exports = { tablesOf };
