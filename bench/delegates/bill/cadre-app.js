@@ -13,13 +13,13 @@ async function runChat(client, { id, agent, prompts }) {
 async function runRows(client, { id, agent, prompts }) {
   const rows = prompts.map((text) => ({ text }));
   const answers = [];
-  for await (const result of await client.batch({ id, task: `run_${agent}`, rows, atOnce: ROWS_AT_ONCE }))
+  for await (const result of await client.batch({ id, task: `run-${agent}`, rows, atOnce: ROWS_AT_ONCE }))
     answers[result.row - 1] = result.kind === 'completed' ? result.output : result.failure;
   return answers;
 }
 
 async function runTask(client, { id, agent, prompts: [text] }) {
-  const task = await client.start(`run_${agent}`, { text }, { id });
+  const task = await client.start(`run-${agent}`, { text }, { id });
   return [await task.result()];
 }
 
@@ -28,7 +28,7 @@ const RUNNERS = { team: runTask, loop: runTask, chat: runChat, rows: runRows };
 async function main() {
   const client = await CadreClient.connect();
   serveTasks((id, { workload, provider, setting, prompts }) =>
-    RUNNERS[workload](client, { id, agent: `${workload}_${provider}_${setting}`, prompts }),
+    RUNNERS[workload](client, { id, agent: `${workload}-${provider}-${setting}`, prompts }),
   );
 }
 

@@ -1,4 +1,4 @@
-/** Cadre's team for the model's bill. It has each agent once per provider and setting, as `AGENT_PROVIDER_SETTING`. */
+/** Cadre's team for the model's bill. It has each agent once per provider and setting, as `AGENT-PROVIDER-SETTING`. */
 const { z } = require('zod');
 const { defineTask, defineTeam, modelAgent } = require('../../../dist');
 const { defineTool, topicInput } = require('../cadre-tools');
@@ -13,7 +13,7 @@ const CACHE_OPTIONS = {
 function defineAgents(provider, setting) {
   const define = (name, { instructions, tools, delegates }, input) =>
     modelAgent({
-      name: `${name}_${provider}_${setting}`,
+      name: `${name}-${provider}-${setting}`,
       description: name,
       model: `${provider}/${MODELS[provider]}`,
       instructions,
@@ -32,7 +32,7 @@ const agents = Object.keys(MODELS).flatMap((provider) =>
 
 const tasks = agents.map((agent) =>
   defineTask({
-    name: `run_${agent.name}`,
+    name: `run-${agent.name}`,
     description: 'Calls the agent',
     input: z.object({ text: z.string() }),
     run: ({ text }, { call }) => call(agent, text),

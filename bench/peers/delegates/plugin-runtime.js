@@ -3,6 +3,9 @@ import { AiSdkPlugin } from '@temporalio/ai-sdk';
 import { DefaultLogger, NativeConnection, Runtime, Worker, bundleWorkflowCode } from '@temporalio/worker';
 import { tools } from '../../delegates/tools.js';
 
+/** The AI SDK's gateway has a dynamic import. A workflow cannot load the separate chunk that webpack makes for it. */
+const webpackConfigHook = (config) => ({ ...config, output: { ...config.output, asyncChunks: false } });
+
 /** Runs a worker with Temporal's plugin. Its first start writes the bundle, as a build for production would. */
 export async function runWorker(modelProvider, workflowsPath) {
   const codePath = 'workflow-bundle.js';
@@ -10,7 +13,7 @@ export async function runWorker(modelProvider, workflowsPath) {
   const plugins = [new AiSdkPlugin({ modelProvider })];
 
   if (!existsSync(codePath)) {
-    const { code } = await bundleWorkflowCode({ workflowsPath, plugins, logger });
+    const { code } = await bundleWorkflowCode({ workflowsPath, plugins, logger, webpackConfigHook });
     writeFileSync(codePath, code);
   }
 
