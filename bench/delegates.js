@@ -21,8 +21,26 @@ const PACKAGES = ['ai', '@temporalio/ai-sdk', '@dbos-inc/dbos-sdk', '@dbos-inc/v
  * With the instant model and one task at a time, there are `singleRounds` samples of `inSequence` tasks.
  * `turns` and `rows` are the sizes of two workloads of the model's bill.
  */
-const FULL = { rounds: 3, singleRounds: 5, warmUps: 30, inSequence: 8, atOnce: 20, wide: 40, turns: 20, rows: 200 };
-const QUICK = { rounds: 1, singleRounds: 1, warmUps: 2, inSequence: 2, atOnce: 3, wide: 8, turns: 3, rows: 30 };
+const FULL = {
+  rounds: 3,
+  singleRounds: 5,
+  warmUps: 30,
+  inSequence: 8,
+  atOnce: 20,
+  wide: 40,
+  turns: 20,
+  rows: 200,
+};
+const QUICK = {
+  rounds: 1,
+  singleRounds: 1,
+  warmUps: 2,
+  inSequence: 2,
+  atOnce: 3,
+  wide: 8,
+  turns: 3,
+  rows: 30,
+};
 
 async function run({ quick, systems: names }) {
   const sizes = quick ? QUICK : FULL;
@@ -35,9 +53,15 @@ async function run({ quick, systems: names }) {
   try {
     const context = { world, sizes, attempt, report };
     const { versions, measured } = await measureTeam(chosen, context);
-    const bills = await measureBills(chosen.filter(({ bill }) => bill), context);
+    const bills = await measureBills(
+      chosen.filter(({ bill }) => bill),
+      context,
+    );
     report("the model's bill");
-    const systems = measured.map((system) => ({ ...system, ...(system.name in bills && { bills: bills[system.name] }) }));
+    const systems = measured.map((system) => ({
+      ...system,
+      ...(system.name in bills && { bills: bills[system.name] }),
+    }));
     const results = { sizes, versions, systems, failures };
     for (const table of Object.values(tablesOf(results))) {
       console.log();

@@ -50,7 +50,13 @@ const SETUPS = [
     hasDatabase: true,
     parts: [...LOADS, 'long', 'recoveries'],
   },
-  { name: 'ai-sdk', title: 'AI SDK alone', app: join(PEERS, 'ai-sdk.js'), bill: { app: join(PEERS, 'bill', 'ai-sdk.js') }, parts: LOADS },
+  {
+    name: 'ai-sdk',
+    title: 'AI SDK alone',
+    app: join(PEERS, 'ai-sdk.js'),
+    bill: { app: join(PEERS, 'bill', 'ai-sdk.js') },
+    parts: LOADS,
+  },
 ];
 
 /** True if the system needs the packages in bench/peers/delegates. */

@@ -81,9 +81,22 @@ function makeCostGoals({ cadre, hand, plugin, dbos }) {
     ['billed actions with a 10 s model and default settings', formatCount(longActions(cadre)), 22],
     compare('the same relative to the plugin', longActions, [cadre, plugin], 0.7),
     compare('from a kill and a restart to the result, relative to DBOS', recovery, [cadre, dbos], 1),
-    ['from a kill until another machine repeats the model calls, ms', formatCount(takeover('repeated')(cadre)), '7,000'],
-    ['new PostgreSQL connections per task, 10 s model', formatCount(counted('long', 'connections')(cadre)), 0],
-    compare('CPU per task, relative to Temporal by hand (a guard)', allCpu('one'), [cadre, hand], CPU_GUARD.toFixed(1)),
+    [
+      'from a kill until another machine repeats the model calls, ms',
+      formatCount(takeover('repeated')(cadre)),
+      '7,000',
+    ],
+    [
+      'new PostgreSQL connections per task, 10 s model',
+      formatCount(counted('long', 'connections')(cadre)),
+      0,
+    ],
+    compare(
+      'CPU per task, relative to Temporal by hand (a guard)',
+      allCpu('one'),
+      [cadre, hand],
+      CPU_GUARD.toFixed(1),
+    ),
   ];
 }
 

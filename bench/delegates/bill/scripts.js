@@ -8,7 +8,8 @@ const { answerTo } = require('../../peers/work');
 const { makeResult } = require('../tools');
 const { AGENTS, LOOP_CALLS, listQuestions, listRows } = require('./workloads');
 
-const listTexts = (messages, wanted) => messages.filter(({ role }) => role === wanted).map(({ text }) => text);
+const listTexts = (messages, wanted) =>
+  messages.filter(({ role }) => role === wanted).map(({ text }) => text);
 
 function checkIncludes(texts, expected, subject) {
   const isComplete = expected.every((text, at) => texts[at]?.includes(text));
@@ -60,7 +61,12 @@ function scriptRows({ rows }) {
     checkIncludes([system], [AGENTS.rows.instructions], 'instructions');
     return answerTo(messages[0].text);
   };
-  return { prompts, script, calls: rows, check: (answers) => deepStrictEqual(answers, prompts.map(answerTo)) };
+  return {
+    prompts,
+    script,
+    calls: rows,
+    check: (answers) => deepStrictEqual(answers, prompts.map(answerTo)),
+  };
 }
 
 const SCRIPTS = { team: scriptTeam, loop: scriptLoop, chat: scriptChat, rows: scriptRows };

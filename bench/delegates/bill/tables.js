@@ -19,7 +19,9 @@ function findCents({ bills }, job) {
 
 function makeBillTable(systems, sizes) {
   const formatCell = (system, job) =>
-    ['default', 'tuned'].map((setting) => findCents(system, { ...job, setting })?.toFixed(1) ?? '-').join(' / ');
+    ['default', 'tuned']
+      .map((setting) => findCents(system, { ...job, setting })?.toFixed(1) ?? '-')
+      .join(' / ');
   return [
     ['US cents for input, simulated cache: default / tuned', ...systems.map(({ title }) => title)],
     ...Object.entries(PROVIDERS).flatMap(([provider, providerTitle]) =>

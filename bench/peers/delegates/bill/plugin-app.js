@@ -5,4 +5,6 @@ const client = new Client({
   connection: await Connection.connect({ address: process.env.TEMPORAL_ADDRESS }),
 });
 
-serveTasks((id, job) => client.workflow.execute('workload', { workflowId: id, taskQueue: 'cadre', args: [job] }));
+serveTasks((id, job) =>
+  client.workflow.execute('workload', { workflowId: id, taskQueue: 'cadre', args: [job] }),
+);
