@@ -11,7 +11,7 @@ function trackAttempts(timeout = TIMEOUT) {
   const failures = [];
   async function attempt(part, work) {
     const { promise: expired, reject } = Promise.withResolvers();
-    const timer = setTimeout(reject, timeout, new Error(`No result within ${timeout / 1000} s`));
+    const timer = setTimeout(() => reject(new Error(`No result within ${timeout / 1000} s`)), timeout);
     try {
       return await Promise.race([work(), expired]);
     } catch (error) {
