@@ -11,7 +11,12 @@ import type { ReadOptions } from './rows/source';
 export interface BatchOptions extends TaskScope, ReadOptions {
   /** Name of a task of the configuration. Its plan runs for each row. */
   readonly task: string;
-  /** The inputs of the task, or a file with them: a table, JSON Lines, JSON, or a folder of documents. */
+  /**
+   * The inputs of the task, or a file with them: a table, JSON Lines, JSON, or a folder of documents.
+   *
+   * In a table, `(12.50)` and `12.50-` are negative numbers, and dates with two-digit years are refused. A column without
+   * a header is named by its position, such as `column 1`. The page headers, footers and comments of a DOCX file are not read.
+   */
   readonly rows: Iterable<unknown> | AsyncIterable<unknown> | string;
   /** If `rows` is a folder: the `file()` field of the task that gets each file. Default: rows get its `text`. */
   readonly fileField?: string | undefined;
@@ -23,7 +28,12 @@ export interface BatchOptions extends TaskScope, ReadOptions {
   readonly budget?: Budget;
   /** Runs the failed rows again, and applies changed rows like `update`. Completed steps run again only if they were undone. Default false. */
   readonly retryFailed?: boolean;
-  /** Continues the earlier batch of this file or `id` with changed rows. New rows and corrected failed rows run. Default false. */
+  /**
+   * Continues the earlier batch of this file or `id` with changed rows. New rows and corrected failed rows run. Default false.
+   *
+   * It first stops a running batch, and refuses to remove a half-done row that has steps to undo or is past its pivot.
+   * A corrected row keeps its idempotency keys, so it does not repeat a recorded `once`.
+   */
   readonly update?: boolean;
   /** Like `update`, and also runs changed rows whose effects still stand. These effects are not undone. Default false. */
   readonly rerunChanged?: boolean;

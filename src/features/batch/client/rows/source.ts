@@ -4,9 +4,19 @@ import { CadreError } from '../../../../core/errors/failures';
 export interface ReadOptions {
   /** Encoding of the text in `rows`, such as `windows-1252` for Excel's plain CSV. A byte-order mark overrides it. Default UTF-8. */
   readonly encoding?: string | undefined;
-  /** Name of the workbook's sheet with the rows. Default: the first visible one, unless another has the same header. */
+  /**
+   * Name of the workbook's sheet with the rows. Default: the first visible one, unless another has the same header.
+   *
+   * A sheet is refused if it has hidden or filtered rows, formulas without a result, or numbers whose leading zeros are
+   * only a format. It is also refused if a row lacks a value because its cell is merged with one above it.
+   */
   readonly sheet?: string | undefined;
-  /** Numbers of the table's lines that are rows although they look like totals. Default: such a table is refused. */
+  /**
+   * Numbers of the table's lines that are rows although they look like totals. Default: such a table is refused.
+   *
+   * A line looks like a total if it has a label such as `Total` or `Subtotal`. So does the last row if one of its
+   * numbers is the sum of at least three nonzero numbers above it.
+   */
   readonly acceptLines?: readonly number[] | undefined;
 }
 
