@@ -21,7 +21,11 @@ export interface Vote {
    * one the most ballots. Default: true if you set `quorum` and the team has no arbiter. Only an arbiter decides a tie.
    */
   readonly requireQuorum?: boolean;
-  /** The valid answers, 2 to 25. Default: any answer is valid. */
+  /**
+   * The valid answers, 2 to 25. Default: any answer is valid.
+   *
+   * A text may differ from a choice in case, padding, double quotes and a final period, if only one choice fits it.
+   */
   readonly choices?: readonly unknown[];
   /**
    * Time limit in ms, from 1 ms to 30 days. At a limit that you set, the ballots cast so far decide, however few they

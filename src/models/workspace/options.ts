@@ -20,7 +20,12 @@ export interface WorkspaceOptions<Input = unknown> {
    * the agent gets the workspace of its caller, or that of the turn before. Default: an empty folder.
    */
   readonly from?: PromptFunction<Input, StoredFolder | undefined>;
-  /** Runs the commands. Default: the package `just-bash`, which simulates a shell and starts no programs. */
+  /**
+   * Runs the commands. Default: the package `just-bash`, which simulates a shell and starts no programs.
+   *
+   * With `just-bash`, `sort`, `tr`, `$(cat FILE)` and pipes cannot change files that are not UTF-8, and `read` cannot
+   * change text outside ASCII. Cadre drops the changes of such a command.
+   */
   readonly sandbox?: Sandbox;
   /**
    * Command that builds the ignored files, such as `npm ci`. It runs in each new sandbox, on the uploaded version, and
