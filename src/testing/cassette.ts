@@ -35,8 +35,8 @@ const MODES = ['replay', 'record', 'auto', 'upgrade'] as const;
 
 /**
  * `replay` uses only the file. `record` sends all requests to the provider and replaces the file. `auto`
- * replays recorded requests, and records new ones if there is an API key. `upgrade` replays a file of 0.7.0 or
- * earlier without a key, and rewrites it so that it matches the requests of this version.
+ * replays recorded requests, and records new ones if there is an API key. `upgrade` replays a file in the old
+ * format without a key, and rewrites it so that it matches the requests of this version. See docs/upgrading.md.
  */
 export type CassetteMode = (typeof MODES)[number];
 
