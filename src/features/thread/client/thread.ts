@@ -78,7 +78,8 @@ export interface ThreadSendOptions {
   readonly replaces?: string;
   /**
    * Undoes replaced turns before the new one starts: the last turn with `true`, and all of them, newest first, with
-   * `'all'`. Needs `replaces`. Default false.
+   * `'all'`, including those that an earlier edit has replaced from there on. If an undo needs a person or takes over two
+   * minutes, the new turn starts meanwhile. Cancelling that turn does not stop the undo. Needs `replaces`. Default false.
    */
   readonly undo?: boolean | 'all';
 }
@@ -175,7 +176,8 @@ export class Thread<Answer = string> {
    * Imports `UIMessage`s of the AI SDK, and skips those whose ids the thread already has. Calls no model and no tool,
    * and needs no worker. Waits until the thread has no unfinished turn. Tool results count as untrusted text unless
    * `trusted` is true. With `asNew`, the next turn calls the agent's `prompt` for each message of the user, and
-   * `prepareStep` gets the tool calls as calls instead of text.
+   * `prepareStep` gets the tool calls as calls instead of text. If `prompt` throws, the model gets a note in its place.
+   * The model reads no metadata, reasoning or sources, and an open call becomes the error "The tool did not finish."
    * Throws InputInvalid, also for a system message, and InputTooLarge above 10,000 messages or 64 MiB.
    */
   async append<
@@ -203,6 +205,8 @@ export class Thread<Answer = string> {
    * Ends the running turn if it waits only for approvals or browser calls. Refuses them, keeps the turn's completed
    * calls, and calls no model. Returns false, and changes nothing, if there is no such turn. Throws NoWorker after
    * 30 s without a worker, or if the turn's worker runs a release without this method.
+   * A turn is not dismissed after a pivot, or in the middle of a called task. Its unfinished agents save no memory or
+   * knowledge, and the workspace loses the unmerged changes of delegates.
    */
   async dismiss(): Promise<boolean> {
     const [turn] = (await this.openQueue()).turns;

@@ -20,7 +20,8 @@ export interface ChatTransport {
   /**
    * Keeps `chat` equal to its thread, which other tabs, jobs and undos can change, and lets the user type during an answer.
    * `onWaiting` gets the messages that wait for their turn, and `onJobs` the open jobs, whenever they change. Returns the function
-   * that stops this.
+   * that stops this. Call it in each view of a chat. If the user types during an answer, `onFinish` also runs with `isAbort`.
+   * Leave `experimental_queue` of AI SDK 7 off, because it keeps messages in the page, where a reload loses them.
    */
   readonly follow: <Chat extends FollowedChat>(
     chat: Chat,
