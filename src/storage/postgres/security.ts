@@ -1,6 +1,9 @@
 /**
  * Reads the parameters of an address that protect its connections. The driver ignores some of them, and its meaning
  * of `sslmode` depends on its version, so it gets none of them.
+ *
+ * `allow`, `prefer`, `require` and `verify-ca` act as `verify-full`. With `uselibpqcompat=true`, the last three verify only
+ * as much as `psql` does. `channel_binding=require` needs `pg` 8.14, and `sslnegotiation=direct` needs PostgreSQL 17.
  */
 import type { AddressParameters } from './address-parameters';
 
