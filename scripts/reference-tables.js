@@ -29,7 +29,7 @@ function formatTable(rows) {
 }
 
 /** Returns the paragraphs for a command and its subcommands. */
-function describeCommand(command, parent, commonRows) {
+function describeCommand(command, parent, commonRows, notes = []) {
   const name = `${parent} ${command.name()}`;
   const description = command.description().replace(/^./, (first) => first.toUpperCase());
   const paragraphs = [
@@ -51,6 +51,7 @@ function describeCommand(command, parent, commonRows) {
   if (rows.length > 0) paragraphs.push(formatTable(rows));
   if (common.length > 0)
     paragraphs.push(`Common options: ${common.map(({ long }) => `\`${long}\``).join(', ')}.`);
+  paragraphs.push(...notes.map(escapeText));
 
   return [...paragraphs, ...command.commands.flatMap((child) => describeCommand(child, name, commonRows))];
 }
@@ -58,6 +59,7 @@ function describeCommand(command, parent, commonRows) {
 /** Appends the help of each command. */
 async function addCommands(template, root) {
   const { COMMANDS } = require(join(root, 'dist/cli/command-table.js'));
+  const { HELP_NOTES } = require(join(root, 'dist/cli/help-notes.js'));
   const program = new Command('cadre');
   for (const { description, heading, load } of COMMANDS) {
     const addCommand = await load();
@@ -71,7 +73,8 @@ async function addCommands(template, root) {
   for (const command of program.commands) {
     const heading = `## ${command.helpGroup().replace(/:$/, '')}`;
     if (!paragraphs.includes(heading)) paragraphs.push(heading);
-    paragraphs.push(...describeCommand(command, 'cadre', commonRows));
+    const notes = HELP_NOTES[command.name()] ?? [];
+    paragraphs.push(...describeCommand(command, 'cadre', commonRows, notes));
   }
   return `${template}\n${paragraphs.join('\n\n')}\n`;
 }
