@@ -133,6 +133,10 @@ export interface ModelAgentDefinition<
   /**
    * Tools that the model can call, by name. `toolSearch()` and `deferLoading` need a `ToolLoopAgent`: here,
    * the first is refused, and the second causes a warning. Default: none.
+   *
+   * A picture from a tool's `toModelOutput` reaches the model in the result, or on Chat Completions in a user message
+   * after it. A model that is known to read no pictures gets a note instead, and so does an unknown model on Chat
+   * Completions. If the provider refuses the pictures, Cadre sends the request again with notes.
    */
   readonly tools?: ModelTools<Tools, Added>;
   /**
@@ -181,6 +185,18 @@ export interface ModelAgentDefinition<
  * - `toolApproval` that denies a delegate, or asks about one without `approval`. Set `approval` on the delegate.
  *
  * The last one fails at the call, before it runs.
+ *
+ * The agent differs from the SDK alone in these ways:
+ * - Cadre marks untrusted text, and adds a paragraph about the marks to the instructions. Its paragraphs, including the
+ *   memory, stay if `prepareStep` replaces the instructions. If `prepareCall` replaces the tools, it also replaces those
+ *   of the memory.
+ * - Hooks get a tool's result as JSON, and only the message of its error. `toModelOutput` gets the original value.
+ * - The write tools of one answer run in their order. A person's refusal is a `tool-error`, without approval parts.
+ * - `timeout.stepMs` and `timeout.totalMs` limit one attempt, so they start again after a retry or a wait for a person.
+ *   Telemetry shows each attempt as a separate generation.
+ * - `response.headers` is present only in the attempt that has sent the call, because Cadre never stores headers.
+ * - A tool with `compensate` runs as a separate step. It gets no `messages` and no context of the SDK, and a hook must
+ *   not replace it.
  */
 export interface WrappedAgentDefinition<
   Input,

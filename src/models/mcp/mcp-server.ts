@@ -49,7 +49,10 @@ interface CommonFields {
   readonly shared?: boolean;
   /** Timeout per call. Default 1 minute; 1 ms to 1 hour. */
   readonly timeout?: Duration;
-  /** Maximum size of a result in bytes. The rest is cut off. Default 262,144; 1,024 to 1,048,576. */
+  /**
+   * Maximum size of a result's text in bytes. The rest is cut off. A result also keeps up to 20 pictures, with 16 MiB of
+   * base64 in total. Default 262,144; 1,024 to 1,048,576.
+   */
   readonly maxResultBytes?: number;
 }
 

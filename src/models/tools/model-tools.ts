@@ -26,6 +26,9 @@ export interface ModelTool<Input = unknown, Added = unknown>
   /**
    * Standard Schema that can be converted to JSON schema, such as those of Zod 3.24 or newer. If the input
    * does not match, the model gets the error.
+   *
+   * Local servers such as llama.cpp and Ollama fail on most patterns, and on a `maxLength` or `maxItems` of 2,000 or
+   * more. Cadre moves those constraints into the field's description for them, also in `output`, and still validates them.
    */
   readonly input: StandardSchemaV1<unknown, Input>;
   /**

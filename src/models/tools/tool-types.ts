@@ -16,7 +16,8 @@ import type { Change } from '../../core/task/step-changes';
 
 /**
  * A right that is fixed, or a synchronous function that decides it once for each call. If the function throws or returns
- * another value, the call is a write that is not allowed after untrusted text.
+ * another value, the call is a write that is not allowed after untrusted text. Batches, evaluations, rehearsals and
+ * `cadre doctor` assume that too. The result is stored, so a retry or a deployment does not change an open call.
  */
 export type PerCall<Value, Input = unknown> =
   | Value
@@ -52,12 +53,13 @@ export interface ToolRights<Input = unknown> {
   readonly trusted?: boolean;
   /**
    * True if equal calls of a write tool are wanted, such as clicks or pings. Default false: after a call has completed,
-   * an equal one gets its result or asks a person.
+   * an equal one gets its result or asks a person. A lost reply asks for a repeatable tool as for any other.
    */
   readonly repeatable?: boolean;
   /**
    * `fail` (default): a write that has failed is unfinished work, unless the model makes up for it. `return`: the model
-   * gets the error, and may answer without that write.
+   * gets the error, and may answer without that write. The later writes of its answer still run, and its lost reply
+   * holds up only further calls of this tool.
    */
   readonly onFailure?: 'fail' | 'return';
   /** @internal Present if an MCP server says that the tool only reads. The trust rule ignores that claim. */

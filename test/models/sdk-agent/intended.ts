@@ -1,4 +1,4 @@
-/** The intended differences between the AI SDK alone and Cadre. See `docs/reference/models.md`. */
+/** The intended differences between the AI SDK alone and Cadre. See `WrappedAgentDefinition`. */
 import { types } from 'node:util';
 import { canonicalJson, isRecord } from '../../../src/core/values/json';
 import { UNTRUSTED_RULE, withoutMarks } from '../../../src/util/untrusted';

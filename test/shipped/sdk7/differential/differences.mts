@@ -1,4 +1,4 @@
-// Removes the intended differences. See docs/reference/models.md.
+// Removes the intended differences. See the doc comment of WrappedAgentDefinition.
 import type { UIMessage } from 'ai';
 import { ORIGIN } from './page.mts';
 import { cadreRoute } from './routes.mts';
