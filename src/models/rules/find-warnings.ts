@@ -123,10 +123,22 @@ function findIdle({ tools }: WarningSource, calls: readonly LoggedCall[]): Doubt
 }
 
 function findUncertain(calls: readonly LoggedCall[]): Doubt[] {
-  return calls.flatMap(({ name, outcome, rights }): Doubt[] => {
+  const done = calls.filter(isDone);
+  return calls.flatMap((call): Doubt[] => {
+    const { name, outcome, rights } = call;
     if (name === undefined || !hasFailedWithEffect(outcome) || !isCheckedWrite(rights)) return [];
+    if (wasCompletedWithKey(call, done)) return [];
     return [{ kind: 'uncertainWrite', name, ...omitUndefined({ mayBeRead: rights.mayBeRead }) }];
   });
+}
+
+/** Returns true if a lost reply is settled: the service got the call's key again, and completed the equal call. */
+function wasCompletedWithKey(
+  { name, input, answer, outcome }: EndedCall,
+  done: readonly EndedCall[],
+): boolean {
+  if (outcome.kind !== 'unanswered' || !outcome.hasReadKey) return false;
+  return done.some((one) => one.name === name && one.input === input && one.answer > answer);
 }
 
 /** Finds the equal writes that have run twice, because no gate has judged them. */

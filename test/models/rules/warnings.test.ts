@@ -52,6 +52,13 @@ const tools = {
       }
     },
   },
+  pay: {
+    ...described,
+    run(_: unknown, { idempotencyKey }: { idempotencyKey: string }) {
+      if (faults-- > 0) throw new DOMException('No reply', 'TimeoutError');
+      return idempotencyKey;
+    },
+  },
   book: {
     ...described,
     run: ({ item }: { item: string }) => perform('book', item),
@@ -218,6 +225,12 @@ test.each<[string, Scene, string[]]>([
     { moves: { lead: [use('mail', 'flaky'), use('mail', 'flaky')] } },
     ['lead uncertainWrite'],
   ],
+  [
+    'a payment without a reply',
+    { moves: { lead: [use('pay')] } },
+    ['lead failedCall', 'lead uncertainWrite'],
+  ],
+  ['a payment that is completed with its key', { moves: { lead: [use('pay'), use('pay')] } }, []],
   [
     'a failed delegate in code',
     { moves: { lead: [use('coder', 'broken')] } },
