@@ -36,7 +36,7 @@ export interface Written {
   readonly value: Json;
   /** Name of the writer: an agent, or a replica outside the cadre. */
   readonly by: string;
-  /** Present if no author is stored, as in entries up to 0.7.0. `by` is then the replica that saved the value. */
+  /** Present if no author is stored, as in old entries. `by` is then the replica that saved the value. */
   readonly isAuthorUnknown?: true;
   /** Time of the write by a hybrid clock, in ms since 1970. For an agent's value, it is the time of its task's save. */
   readonly at: number;

@@ -34,7 +34,7 @@ export interface AgentQuestion {
   readonly from?: readonly string[];
   /** Additional data for the person who answers. */
   readonly about?: unknown;
-  /** Marks the questions that Cadre asks for a tool call. Absent in most other questions, and in those of 0.3.0. */
+  /** Marks the questions that Cadre asks for a tool call. Absent in most other questions, and in old ones. */
   readonly purpose?: 'toolApproval' | 'browserCalls' | 'other';
   /** SHA-256 hash of the question, in hex. */
   readonly hash: string;

@@ -15,7 +15,7 @@ export interface TaskWarning {
    * - `refusedCall`: a person, a rule such as `max`, or a limit refused such a call, and it never completed.
    * - `missingWork`: a required delegate began no write, or a replacement lacks a required tool.
    * - `uncertainWrite`: a write without a compensation failed or was replaced, so its effect may have happened.
-   * - `repeatedWrite`: only in tasks of 0.7.0 and earlier. A write completed several times with the same input.
+   * - `repeatedWrite`: only in old tasks. A write completed several times with the same input.
    * - `warnedRows`: completed rows of a `map` have warnings. `agent` is the name of their task.
    */
   readonly kind:

@@ -32,7 +32,7 @@ export interface Remember {
   readonly task: string;
   readonly decisions: readonly RememberedDecision[];
   readonly operations: readonly Operation[];
-  /** Present if only an operation's own `maxEntries` drops entries. Absent in messages up to 0.7.0. */
+  /** Present if only an operation's own `maxEntries` drops entries. Absent in old messages. */
   readonly keepsEntries?: true;
   /** Maximum number of entries per collection in a message without `keepsEntries`. Default 2,000. */
   readonly maxEntries?: number;
