@@ -12,7 +12,7 @@ const { prepare } = require('./prepare');
 
 /** The benchmarks, with their approximate duration in full and with `--quick`. */
 const BENCHMARKS = {
-  delegates: ['nine minutes', 'five minutes'],
+  delegates: ['ten minutes', 'six minutes'],
   chat: ['five minutes', 'two minutes'],
   'real-work': ['15 minutes', '90 seconds'],
   'batch-growth': ['ten minutes', 'one minute'],

@@ -8,8 +8,8 @@ const { createServer } = require('node:net');
 const { join } = require('node:path');
 const { setTimeout: delay } = require('node:timers/promises');
 
-/** Time in ms for a program to become ready. */
-const START_TIMEOUT = 60_000;
+/** Time in ms for a program to become ready. A worker may first have to bundle its workflows. */
+const START_TIMEOUT = 180_000;
 /** Time in ms for a program to stop before it is killed. */
 const STOP_TIMEOUT = 10_000;
 
