@@ -1,62 +1,61 @@
 /** Times each feature through each interface, at a usual size and at ten times that size. */
+const { oneLine } = require('../dist/core/text/one-line');
 const { formatCount } = require('./figures');
-const { FEATURES } = require('./interfaces/features');
-const { SIZES, fillTeam } = require('./interfaces/fill');
-const { withSystem } = require('./interfaces/system');
+const { SIZES } = require('./interfaces/fill');
+const { INTERFACES, listRows, measureTeam } = require('./interfaces/measure-team');
+const { TEAMS } = require('./interfaces/teams');
 const { printTable } = require('./measure');
 
-const INTERFACES = { cli: 'CLI', client: 'client', route: 'chat route', api: 'workbench', page: 'browser' };
+/** Time in ms after which the remaining rows are reported as failed. */
+const TIME_LIMIT = 9.5 * 60_000;
+const FAILURE_LENGTH = 200;
 
-/** Measures the first call of `work`, so that no cache of the workbench hides its cost. */
-async function measureCall(system, work) {
-  const before = await system.readCounters();
-  const began = performance.now();
-  const answer = await work();
-  const ms = performance.now() - began;
-  const after = await system.readCounters();
-  const used = Object.keys(after).map((counter) => [counter, after[counter] - before[counter]]);
-  return { ms, ...Object.fromEntries(used), kilobytes: (JSON.stringify(answer)?.length ?? 0) / 1000 };
+function formatRow({ feature, interface: name, sizes, usual, large }) {
+  const format = (figures, figure) =>
+    figures.failure === undefined ? formatCount(figures[figure]) : 'failed';
+  const formatPair = (figure) => `${format(usual, figure)} → ${format(large, figure)}`;
+  const factor = large.cpu / usual.cpu;
+  return [
+    feature,
+    name,
+    sizes,
+    ...['ms', 'cpu', 'requests', 'statements', 'kilobytes'].map(formatPair),
+    Number.isFinite(factor) ? factor.toFixed(1) : '-',
+  ];
 }
 
-function measureScale(scale) {
-  return withSystem(async (system) => {
-    console.error(`  filling the team at ${scale} times the usual size`);
-    const team = await fillTeam(system.client, scale);
-    const cells = [];
-    for (const feature of FEATURES) {
-      console.error(`  ${feature.name}`);
-      for (const name of Object.keys(INTERFACES).filter((one) => feature[one] && system[one])) {
-        const given = { ...team, size: team.sizes[feature.grows], by: name };
-        const figures = await measureCall(system, () => feature[name](system[name], given));
-        cells.push({ feature, name, figures });
-      }
-    }
-    return cells;
-  });
+function printFailures(rows) {
+  const failures = rows.flatMap((row) =>
+    ['usual', 'large']
+      .filter((size) => row[size].failure !== undefined)
+      .map((size) => [row.feature, row.interface, size, oneLine(row[size].failure, FAILURE_LENGTH)]),
+  );
+  if (failures.length > 0) printTable([['failed feature', 'interface', 'size', 'reason'], ...failures]);
 }
 
 async function run({ quick }) {
   const scales = quick ? [1, 2] : [1, 10];
-  const usual = await measureScale(scales[0]);
-  const large = await measureScale(scales[1]);
-  const rows = usual.map(({ feature, name, figures }, index) => ({
-    feature: feature.name,
-    interface: INTERFACES[name],
-    sizes: `${scales.map((scale) => scale * SIZES[feature.grows]).join(', ')} ${feature.grows}`,
-    usual: figures,
-    large: large[index].figures,
-  }));
-  const formatPair = (row, figure) => `${formatCount(row.usual[figure])} → ${formatCount(row.large[figure])}`;
+  const deadline = Date.now() + TIME_LIMIT;
+  const rows = [];
+  for (const team of TEAMS) {
+    const usual = await measureTeam(team, scales[0], deadline);
+    const large = await measureTeam(team, scales[1], deadline);
+    for (const [index, { feature, by }] of listRows(team).entries()) {
+      const sizes = `${scales.map((scale) => scale * SIZES[feature.grows]).join(', ')} ${feature.grows}`;
+      rows.push({
+        feature: feature.name,
+        interface: INTERFACES[by],
+        sizes,
+        usual: usual[index],
+        large: large[index],
+      });
+    }
+  }
   printTable([
     ['feature', 'interface', 'sizes', 'ms', 'CPU ms', 'requests', 'SQL', 'answer KB', 'CPU factor'],
-    ...rows.map((row) => [
-      row.feature,
-      row.interface,
-      row.sizes,
-      ...['ms', 'cpu', 'requests', 'statements', 'kilobytes'].map((figure) => formatPair(row, figure)),
-      row.usual.cpu > 0 ? (row.large.cpu / row.usual.cpu).toFixed(1) : '-',
-    ]),
+    ...rows.map(formatRow),
   ]);
+  printFailures(rows);
   return { rows };
 }
 

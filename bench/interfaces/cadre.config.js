@@ -1,7 +1,8 @@
 /** A shop that uses most features. Each task takes a `name` for its values, and the `size` of its work. */
+const { appendFile } = require('node:fs/promises');
 const { join } = require('node:path');
 const { z } = require('zod');
-const { defineAgent, defineTask, defineTeam, modelAgent } = require('../../dist');
+const { defineAgent, defineTask, defineTeam, folder, modelAgent } = require('../../dist');
 const { lookUp, makeText } = require('../chat/work');
 
 const input = z.object({ name: z.string(), size: z.number().default(1) });
@@ -37,6 +38,33 @@ const reader = scriptedAgent('reader', {
   },
 });
 
+const closer = scriptedAgent('closer', {
+  tools: {
+    close: {
+      description: 'Closes an order',
+      input: order,
+      trusted: true,
+      approval: (given) => given.order.endsWith('-last'),
+      run: () => 'Closed',
+    },
+  },
+});
+const research = defineTask({
+  name: 'research',
+  description: 'Researches an order',
+  input: order,
+  run: (given) => makeText(given.order, 60),
+});
+const manager = scriptedAgent('manager', {
+  agents: [{ agent: research, background: true, allowWritesAfterUntrusted: true }],
+});
+const repository = z.object({ name: z.string(), repo: folder() });
+const coder = scriptedAgent('coder', {
+  input: repository,
+  prompt: ({ name }) => `${name}: call bash 1 times`,
+  workspace: ({ repo }) => repo,
+});
+
 const booker = codeAgent('booker', { act: ({ name }) => makeText(name, 60), compensate() {} });
 const learner = codeAgent('learner', {
   act(work, { knowledge }) {
@@ -60,7 +88,7 @@ const askFor = (agent, tool) => (work, context) =>
   context.call(agent, `${work.name}: call ${tool} ${work.size} times`);
 const runAgent = (agent) => (work, context) => context.call(agent, work);
 
-module.exports = defineTeam({
+const shop = {
   agents: [support, clerk, reader, booker, learner, recaller, poster],
   tasks: [
     task('refund', askFor(clerk, 'pay')),
@@ -79,4 +107,19 @@ module.exports = defineTeam({
       return work.size;
     }),
   ],
-});
+};
+
+/** The shop with a hook, daily budgets, jobs and workspaces. Each call of the hook adds one byte to a file. */
+const extendedShop = {
+  agents: [...shop.agents, closer, manager, coder],
+  tasks: [
+    ...shop.tasks,
+    research,
+    task('close', askFor(closer, 'close')),
+    defineTask({ name: 'edit', description: 'edit', input: repository, run: runAgent(coder) }),
+  ],
+  tenantBudget: { money: 1000 },
+  onQuestion: ({ task: id }) => appendFile(join(process.env.CADRE_DATA, `asked-${id}`), '.'),
+};
+
+module.exports = defineTeam(process.env.BENCH_TEAM === 'extended' ? extendedShop : shop);

@@ -1,6 +1,7 @@
 /**
  * The features, in the order in which they run. Each has a function per interface that offers it, and names the size that
- * `grows`. A function gets its interface, and the result of `fillTeam` with that `size` and the interface's name `by`.
+ * `grows`. A function gets its interface, and the result of its team's fill with that `size`, the working `folder` and
+ * the interface's name `by`. `settle` runs after each call, and is not measured.
  */
 const { threadKey } = require('../../dist/core/thread/turn');
 const { USER, repeat, runTask, runTurn } = require('./fill');
@@ -17,11 +18,13 @@ function defineStart(name, grows, task, { size, ...scope } = {}) {
     name: `${task}-${scope.tenant ?? 'team'}-${work.by}`,
     size: size ?? work.size,
   });
-  const flags = scope.tenant === undefined ? '' : ` --tenant ${scope.tenant}`;
+  const flags = [
+    scope.tenant === undefined ? '' : ` --tenant ${scope.tenant}`,
+    scope.budget === undefined ? '' : ` --budget money=${scope.budget.money}`,
+  ].join('');
   return {
     name,
     grows,
-    changes: true,
     cli: (cli, work) => cli(`run ${task} --input ${JSON.stringify(makeInput(work))} --no-worker${flags}`),
     client: async (client, work) => (await client.start(task, makeInput(work), scope)).result(),
     api: async (api, work) => followTask(api, await api('start', { task, input: makeInput(work), ...scope })),
@@ -40,6 +43,43 @@ function defineShow(name, grows, id) {
   };
 }
 
+/** Returns a feature that lists everything that waits for a person. */
+function defineInbox(name, grows) {
+  return {
+    name,
+    grows,
+    cli: (cli) => cli('inbox'),
+    client: (client) => client.inbox(),
+    api: (api) => api('inbox'),
+    page: (page) => page('/inbox', '.question'),
+    staff: (staff) => staff('inbox'),
+    staffPage: (page) => page(''),
+  };
+}
+
+/** Returns a feature that shows the cards of a task. */
+function defineCards(name, grows, id) {
+  return {
+    name,
+    grows,
+    cli: (cli) => cli(`answer ${id}`),
+    client: (client) => client.cards(id),
+    api: (api) => api('cards', { id }),
+    staff: (staff) => staff('cards', { id }),
+    staffPage: (page) => page(`?task=${id}`),
+  };
+}
+
+/** Sends the message `text` to a thread through the chat route. */
+function postMessage(route, thread, text) {
+  const message = { id: 'route', role: 'user', parts: [{ type: 'text', text }] };
+  return route('/api/chat', { id: thread, trigger: 'submit-message', messages: [message] });
+}
+
+function makeAnswer({ task, step, since, hash }) {
+  return { task, step, since, hash, answer: 'yes', by: '', note: '' };
+}
+
 const TEAM_READS = [
   {
     name: 'list the latest tasks',
@@ -50,11 +90,11 @@ const TEAM_READS = [
     page: (page) => page('/', '.task-row'),
   },
   {
-    name: 'list 20 tasks of an agent',
+    name: 'list 10 tasks of an agent',
     grows: 'tasks',
-    cli: (cli) => cli('list --agent clerk'),
-    client: (client) => Array.fromAsync(client.list({ agent: 'clerk' })),
-    api: (api) => api('tasks', { limit: 20, selection: { agent: 'clerk' } }),
+    cli: (cli) => cli('list --agent clerk --limit 10'),
+    client: (client) => Array.fromAsync(client.list({ agent: 'clerk', limit: 10 })),
+    api: (api) => api('tasks', { limit: 10, selection: { agent: 'clerk' } }),
   },
   {
     name: 'status',
@@ -70,14 +110,7 @@ const TEAM_READS = [
     client: (client) => client.cost({ by: 'tenant' }),
     api: (api) => api('cost', { by: 'tenant' }),
   },
-  {
-    name: 'inbox',
-    grows: 'waiting tasks',
-    cli: (cli) => cli('inbox'),
-    client: (client) => client.inbox(),
-    api: (api) => api('inbox'),
-    page: (page) => page('/inbox', '.question'),
-  },
+  defineInbox('inbox', 'waiting tasks'),
   {
     name: "read the team's knowledge",
     grows: 'entries',
@@ -98,6 +131,7 @@ const TEAM_READS = [
 const TASK_READS = [
   defineShow('show a task', 'steps', 'steps'),
   defineShow('show a board', 'notes', 'notes'),
+  defineCards('cards of a task', 'approvals', 'approvals'),
   {
     name: 'log',
     grows: 'steps',
@@ -151,7 +185,7 @@ const THREAD_READS = [
     name: 'history of a chat',
     grows: 'turns',
     client: (client) => client.thread('long', USER).messages({ limit: 100 }),
-    route: (post) => post('/history', { thread: 'long' }),
+    route: (route) => route('/history', { thread: 'long' }),
     api: (api) => api('thread', { key: LONG_THREAD, limit: 100 }),
     page: (page) => page(`/threads/${LONG_THREAD}`, '.assistant'),
   },
@@ -209,14 +243,7 @@ const CHANGES = [
     cli: (cli) =>
       cli(`chat support --thread long --tenant ${tenant} --no-worker`, 'cli: call find 1 times\n'),
     client: (client) => runTurn(client, 'long', 'client'),
-    route(post) {
-      const message = {
-        id: 'route',
-        role: 'user',
-        parts: [{ type: 'text', text: 'route: call find 1 times' }],
-      };
-      return post('/api/chat', { id: 'long', trigger: 'submit-message', messages: [message] });
-    },
+    route: (route) => postMessage(route, 'long', 'route: call find 1 times'),
   },
   {
     name: 'answer one approval',
@@ -224,8 +251,8 @@ const CHANGES = [
     cli: (cli, { questions: [{ step, hash }] }) => cli(`answer approvals ${step} yes --hash ${hash}`),
     client: (client, { questions: [, { step, hash }] }) =>
       client.task('approvals').answer(step, 'yes', { hash }),
-    api: (api, { questions: [, , { task, step, since, hash }] }) =>
-      api('answer', { task, step, since, hash, answer: 'yes', by: '', note: '' }),
+    api: (api, { questions }) => api('answer', makeAnswer(questions[2])),
+    staff: (staff, { questions }) => staff('answer', makeAnswer(questions[6])),
   },
   {
     name: 'stop one call',
@@ -276,7 +303,7 @@ const CHANGES = [
     client: async (client, { size }) =>
       Array.fromAsync(await client.batch({ task: 'find', id: 'rows', rows: makeRows(size) })),
   },
-].map((feature) => ({ ...feature, changes: true }));
+];
 
 const BATCH_READS = [
   {
@@ -297,4 +324,4 @@ const BATCH_READS = [
 
 const FEATURES = [...TEAM_READS, ...TASK_READS, ...THREAD_READS, ...PREVIEWS, ...CHANGES, ...BATCH_READS];
 
-module.exports = { FEATURES };
+module.exports = { FEATURES, defineCards, defineInbox, defineStart, postMessage };

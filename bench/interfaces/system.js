@@ -18,12 +18,12 @@ const { startRequestCounter } = require('./request-counter');
 
 const CLI = join(__dirname, '..', '..', 'dist', 'cli', 'main.js');
 const CONFIG = ['--config', join(__dirname, 'cadre.config.js')];
-const PAGE_TIMEOUT = 120_000;
+const PAGE_TIMEOUT = 20_000;
 
-/** Returns the text of the response. Throws if it reports a failure, also within a stream. */
-async function post(url, body, headers) {
+/** Posts `body`, or sends a GET without one. Returns the text of the response. Throws if it reports a failure, also within a stream. */
+async function send(url, body, headers) {
   const response = await fetch(url, {
-    method: 'POST',
+    method: body === undefined ? 'GET' : 'POST',
     headers: { 'content-type': 'application/json', ...headers },
     body: JSON.stringify(body),
   });
@@ -43,46 +43,61 @@ function openCli(options) {
   };
 }
 
-/** Returns a function that posts to a path of the web server. */
-async function startRoute({ env, cwd }, stack) {
-  const port = await freePort();
-  const web = new Workers(join(__dirname, 'web.js'), { port }, env, cwd);
-  stack.defer(() => web.stop());
-  await web.add();
-  const route = (path, body) => post(`http://127.0.0.1:${port}${path}`, body);
-  // The first request loads the client.
-  await route('/history', { thread: 'none' });
-  return route;
-}
-
-/** Returns `api`, which calls a function of the workbench, and `page`, which is absent without a browser. */
-async function startWorkbench({ env, cwd }, stack) {
-  const [port, token] = [await freePort(), randomUUID()];
-  const origin = `http://127.0.0.1:${port}`;
-  const api = (name, body = {}) => post(`${origin}/api/${name}`, body, { authorization: `Bearer ${token}` });
-  const options = { env: { ...env, CADRE_UI_TOKEN: token }, cwd, ready: () => api('team') };
-  const server = await start(process.execPath, [CLI, 'ui', '--port', String(port), ...CONFIG], options);
-  stack.defer(server.stop);
+/** Returns a function that loads a page, or undefined without a browser. */
+async function startBrowser(stack) {
   const executablePath = findBrowser();
-  if (executablePath === undefined) return { api };
+  if (executablePath === undefined) return undefined;
   const args = ['--disable-background-networking', '--disable-component-update', '--disable-sync'];
   const browser = await chromium.launch({ executablePath, args });
   stack.defer(() => browser.close());
   const tab = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-  /** Loads a page until it shows `selector`, and leaves it, so that it stops polling. */
-  const page = async (path, selector) => {
-    await tab.goto(`${origin}${path}#token=${token}`);
-    await tab.locator(selector).first().waitFor({ timeout: PAGE_TIMEOUT });
-    const text = await tab.locator('body').textContent();
-    await tab.goto('about:blank');
-    return text;
+  tab.setDefaultTimeout(PAGE_TIMEOUT);
+  /** Clicks `opener` if it is given, and waits for `selector`. Then it leaves the page, which stops its polls. */
+  return async (url, selector, opener) => {
+    try {
+      await tab.goto(url);
+      if (opener !== undefined) await tab.locator(opener).last().click();
+      await tab.locator(selector).first().waitFor();
+      return await tab.locator('body').textContent();
+    } finally {
+      await tab.goto('about:blank');
+    }
   };
-  await page('/', 'nav');
+}
+
+/** Returns `route`, which sends a request to the chat route, and the mounted inbox as `staff` and `staffPage`. */
+async function startWebServer({ env, cwd, load }, stack) {
+  const port = await freePort();
+  const origin = `http://127.0.0.1:${port}`;
+  const web = new Workers(join(__dirname, 'web.js'), { port }, env, cwd);
+  stack.defer(() => web.stop());
+  await web.add();
+  const route = (path, body) => send(`${origin}${path}`, body);
+  const staff = (name, body = {}) => send(`${origin}/inbox?call=${name}`, body);
+  // The first request of each handler loads its client.
+  await route('/history', { thread: 'none' });
+  await staff('inbox');
+  return { route, staff, staffPage: load && ((query) => load(`${origin}/inbox${query}`, '.question')) };
+}
+
+/** Returns `api`, which calls a function of the workbench, and `page`, which loads one of its pages. */
+async function startWorkbench({ env, cwd, load }, stack) {
+  const [port, token] = [await freePort(), randomUUID()];
+  const origin = `http://127.0.0.1:${port}`;
+  const api = (name, body = {}) => send(`${origin}/api/${name}`, body, { authorization: `Bearer ${token}` });
+  const options = { env: { ...env, CADRE_UI_TOKEN: token }, cwd, ready: () => api('team') };
+  const server = await start(process.execPath, [CLI, 'ui', '--port', String(port), ...CONFIG], options);
+  stack.defer(server.stop);
+  const page = load && ((path, ...selectors) => load(`${origin}${path}#token=${token}`, ...selectors));
+  await page?.('/', 'nav');
   return { api, page };
 }
 
-/** Runs `work` with the interfaces `cli`, `client`, `route`, `api` and `page`, and with `readCounters`. */
-async function withSystem(work) {
+/**
+ * Runs `work` with the interfaces, `readCounters` and the working `folder`. All processes get the environment
+ * `variables`. Without a browser, `page` and `staffPage` are undefined.
+ */
+async function withSystem(variables, work) {
   await using stack = new AsyncDisposableStack();
   const keep = (server) => stack.adopt(server, () => server.stop());
   const cwd = mkdtempSync(join(tmpdir(), 'cadre-bench-'));
@@ -91,7 +106,9 @@ async function withSystem(work) {
   const temporal = keep(await startTemporal(cwd));
   const counter = keep(await startRequestCounter(temporal.port));
   const model = stack.adopt(await startModel(), (one) => one.close());
+  stack.defer(() => Object.keys(variables).forEach((name) => delete process.env[name]));
   const env = Object.assign(process.env, {
+    ...variables,
     CADRE_ARTIFACTS: `postgres://postgres@127.0.0.1:${postgres.port}/postgres`,
     CADRE_DATA: cwd,
     OPENAI_API_KEY: 'any',
@@ -99,18 +116,23 @@ async function withSystem(work) {
     TEMPORAL_ADDRESS: `127.0.0.1:${counter.port}`,
   });
   const direct = { ...env, TEMPORAL_ADDRESS: `127.0.0.1:${temporal.port}` };
-  keep(
-    await start(process.execPath, [CLI, 'worker', ...CONFIG], {
-      env: direct,
-      cwd,
-      ready: temporal.checkWorker,
-    }),
-  );
+  const options = { env: direct, cwd, ready: temporal.checkWorker };
+  const [load] = await Promise.all([
+    startBrowser(stack),
+    start(process.execPath, [CLI, 'worker', ...CONFIG], options).then(keep),
+  ]);
+  const [web, workbench] = await Promise.all([
+    startWebServer({ env, cwd, load }, stack),
+    startWorkbench({ env, cwd, load }, stack),
+  ]);
+  const commands = new AbortController();
+  stack.defer(() => commands.abort());
   return await work({
-    cli: openCli({ env, cwd }),
+    folder: cwd,
+    cli: openCli({ env, cwd, signal: commands.signal }),
     client: stack.adopt(await CadreClient.connect(), (one) => one.close()),
-    route: await startRoute({ env, cwd }, stack),
-    ...(await startWorkbench({ env, cwd }, stack)),
+    ...web,
+    ...workbench,
     async readCounters() {
       const { statements } = await postgres.readCounters();
       return { statements, requests: counter.count, cpu: usage({ all: [process.pid] }).cpu.all };
