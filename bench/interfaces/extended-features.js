@@ -70,7 +70,8 @@ const WORKSPACES = [
     cli: (cli) => cli('files edited --patch'),
     client: async (client) => (await client.task('edited').files()).patch(),
     api: (api, { version }) => api('folderChanges', { version }),
-    page: (page) => page('/tasks/edited', '.folder-changes figure', '[aria-label="Overview"] summary:has-text("Folder,"):visible'),
+    page: (page) =>
+      page('/tasks/edited?step=coder', '.folder-changes figure', 'summary:has-text("Folder,"):visible'),
   },
   {
     name: 'apply the changes of a folder',

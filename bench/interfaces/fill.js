@@ -19,9 +19,9 @@ const SIZES = {
   entries: 200,
   notes: 5,
   sessions: 1,
-  'tasks with budgets': 5,
+  'tasks with budgets': 3,
   'budgeted calls': 3,
-  jobs: 3,
+  jobs: 2,
   files: 100,
 };
 

@@ -56,7 +56,7 @@ async function startBrowser(stack) {
   return async (url, selector, opener) => {
     try {
       await tab.goto(url);
-      if (opener !== undefined) await tab.locator(opener).last().click();
+      if (opener !== undefined) await tab.locator(opener).click();
       await tab.locator(selector).first().waitFor();
       return await tab.locator('body').textContent();
     } finally {
