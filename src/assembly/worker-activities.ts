@@ -52,7 +52,7 @@ import { accountActivities } from '../activities/budget/account-activities';
 import { ClosedAccounts } from '../storage/closed-accounts';
 import { makeJobAccess } from '../features/job/worker/job-access';
 import type { NoteStore } from '../activities/attempt/attempt-note';
-import { readHookCard } from '../client/task/cards/read-hook-card';
+import { HookCards } from '../client/task/cards/hook-cards';
 import { repeatUndo } from '../client/saga/repeat-undo';
 import { TemporalBoards } from '../client/board/temporal-boards';
 
@@ -104,13 +104,14 @@ export function assembleActivities(
   const hasTurnHook = options.onTurnEnd !== undefined;
   const turns = { temporal: options.client, cadre, artifacts, agents: team.agents, hasTurnHook };
   const decidesWithoutLease = options.letsElectionSleep && options.roles?.includes('leader') === true;
+  const hookCards = new HookCards({ temporal: options.client, artifacts }, cadre);
   const builtIn = {
     ...activities,
     [PROBE_ACTIVITY]: () => Promise.resolve(names),
     ...(options.letsElectionSleep && { [WAKE_ACTIVITY]: () => Promise.resolve() }),
     ...accountActivities(new ClosedAccounts(artifacts, options.namespace, cadre)),
     ...hookActivities(options, artifacts, { namespace: options.namespace, cadre }, (request, subject) =>
-      readHookCard({ temporal: options.client, artifacts }, cadre, request, subject),
+      hookCards.read(request, subject),
     ),
     ...failWhileClosed(turnActivities(turns), options.storeGate),
     ...turnHookActivities(options, turns, showTurnMessages),

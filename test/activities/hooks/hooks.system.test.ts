@@ -1,11 +1,15 @@
 // `onQuestion` and `onEnd` on a real server. test/guarantees runs them on every path.
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import type { EndEvent, QuestionEvent } from '../../../src';
 import { person } from '../../../src/activities/questions/person';
 import { reportFailedHooks } from '../../../src/cli-kit/failed-hooks';
 import { Output } from '../../../src/cli-kit/output';
+import { HookCards } from '../../../src/client/task/cards/hook-cards';
+import { readTaskWaits } from '../../../src/client/task/cards/task-waits';
 import { failedHooksOf } from '../../../src/client/task/failed-hooks';
 import type { TaskHandle } from '../../../src/assembly/task-handle';
+import type { QuestionCard } from '../../../src/core/cards/card';
 import { TestCadre } from '../../../src/testing/test-cadre';
 import { resolveConfig } from '../../../src/assembly/config';
 import { agent } from '../../support/agents';
@@ -103,9 +107,66 @@ test('a question that stays open across continue-as-new is reported once', async
   const asked = await eventOf(questions, task);
   expect(asked.question).toMatchObject({ kind: 'question', text: 'Go?', about: { order: 42 } });
   for await (const { type } of task.events({ follow: true })) if (type === 'taskResumed') break;
+  expect(await cadre.client.cards(task.id)).toMatchObject([{ step: 'ask', since: asked.card.since }]);
   await answer(task, asked);
   await task.result();
   expect(await hooksStarted(task)).toBe(2);
+});
+
+describe('the cards of hooks', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  /** Starts a task with `count` approvals, and returns the functions with which a worker reads their cards. */
+  async function startAsking(count: number) {
+    const ids = Array.from({ length: count }, (_, index) => `pay${index}`);
+    const task = await start(ids.map((id) => ({ id, agent: 'echo', input: id, needs: [], approval: {} })));
+    await eventOf(questions, task, count);
+    const { open = [], firstRunId = '' } = (await readTaskWaits(cadre.client.temporal, task.id)) ?? {};
+    const cards = new HookCards(cadre.client, 'cadre');
+    const call = {
+      hook: 'onQuestion',
+      task: task.id,
+      firstRunId,
+      idempotencyKey: '',
+      agent: 'echo',
+      instruction: '',
+    } as const;
+    const reads = open.map(
+      ({ question }) =>
+        () =>
+          cards.read({ ...call, question }, question.step),
+    );
+    return { task, reads };
+  }
+
+  test('share one read of the history if they arrive during an earlier read, and equal those of the inbox', async () => {
+    const { task, reads } = await startAsking(6);
+    const expected = await cadre.client.cards(task.id);
+    const pages = jest.spyOn(cadre.client.temporal.workflowService, 'getWorkflowExecutionHistory');
+    const reading = [];
+    for (const read of reads) {
+      reading.push(read());
+      await nextTurn();
+    }
+    expect(await Promise.all(reading)).toEqual(expected);
+    expect(pages).toHaveBeenCalledTimes(2);
+    const hooks = questions.filter((event) => event.task === task.id);
+    expect(hooks.map(({ card }) => card)).toEqual(expect.arrayContaining(expected));
+  });
+
+  test('get a new read for a later call, also after a read has failed', async () => {
+    const { task, reads } = await startAsking(1);
+    const [read] = reads as [() => Promise<QuestionCard>];
+    const card = await read();
+    await cadre.client.answer(card, 'yes');
+    await task.result();
+    const { workflowService } = cadre.client.temporal;
+    jest
+      .spyOn(workflowService, 'getWorkflowExecutionHistory')
+      .mockRejectedValueOnce(new Error('connection lost'));
+    await expect(read()).rejects.toThrow('connection lost');
+    expect((await read()).since).toBeGreaterThan(card.since);
+  });
 });
 
 test('a parked step is reported again after a retry that fails', async () => {

@@ -38,10 +38,13 @@ export function readTaskWaits(client: Client, id: string): Promise<TaskWaits | u
 
 async function readExisting(client: Client, id: string): Promise<TaskWaits> {
   const { runId, taskQueue: cadre, raw } = await client.workflow.getHandle(id).describe();
+  const firstRunId = raw.workflowExecutionInfo?.firstRunId || undefined;
+  // Most tasks have one run, so no request has to look for earlier ones.
+  const runs = { lastRunId: runId, ...(firstRunId === runId && { firstRunId }) };
   const projection = new TaskProjection();
   const starts = new WaitStarts();
   const endings: WaitEnding[] = [];
-  for await (const fact of readFacts(client, id, { lastRunId: runId })) {
+  for await (const fact of readFacts(client, id, runs)) {
     for (const event of projection.next(fact)) {
       starts.add(event);
       const ending = readWaitEnding(event);
@@ -53,7 +56,6 @@ async function readExisting(client: Client, id: string): Promise<TaskWaits> {
   const open = questions.map((question) => ({ question, since: starts.find(state, question) }));
   const isRunning = (step: string): boolean => ['waiting', 'scheduled'].includes(stepState(state, step).kind);
   const rechecking = isOpen(state.phase) ? [...starts.rechecked].filter(isRunning) : [];
-  const firstRunId = raw.workflowExecutionInfo?.firstRunId || undefined;
   return { id, cadre, firstRunId, state, open, rechecking, endings };
 }
 
