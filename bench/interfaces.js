@@ -37,19 +37,18 @@ async function run({ quick }) {
   const scales = quick ? [1, 2] : [1, 10];
   const deadline = Date.now() + TIME_LIMIT;
   const rows = [];
-  for (const team of TEAMS) {
+  // The largest team runs last, so that the time limit costs only its last rows.
+  for (const team of TEAMS.toReversed()) {
     const usual = await measureTeam(team, scales[0], deadline);
     const large = await measureTeam(team, scales[1], deadline);
-    for (const [index, { feature, by }] of listRows(team).entries()) {
-      const sizes = `${scales.map((scale) => scale * SIZES[feature.grows]).join(', ')} ${feature.grows}`;
-      rows.push({
-        feature: feature.name,
-        interface: INTERFACES[by],
-        sizes,
-        usual: usual[index],
-        large: large[index],
-      });
-    }
+    const ofTeam = listRows(team).map(({ feature, by }, index) => ({
+      feature: feature.name,
+      interface: INTERFACES[by],
+      sizes: `${scales.map((scale) => scale * SIZES[feature.grows]).join(', ')} ${feature.grows}`,
+      usual: usual[index],
+      large: large[index],
+    }));
+    rows.unshift(...ofTeam);
   }
   printTable([
     ['feature', 'interface', 'sizes', 'ms', 'CPU ms', 'requests', 'SQL', 'answer KB', 'CPU factor'],
