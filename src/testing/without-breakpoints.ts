@@ -15,7 +15,8 @@ export function withoutBreakpoints(body: Fields): Fields {
   if (Array.isArray(body['system'])) restored['system'] = joinSplit(body['system'], 'text').map(unmark);
   for (const field of ['messages', 'input']) {
     const messages = body[field];
-    if (Array.isArray(messages)) restored[field] = joinSplit(messages, 'content').map(restoreMessage);
+    if (Array.isArray(messages))
+      restored[field] = joinSplit(messages, 'content').map(unmark).map(restoreMessage);
   }
   return restored;
 }

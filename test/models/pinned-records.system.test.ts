@@ -16,6 +16,7 @@ import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { StepInbox } from '../../src/storage/step-inbox';
 import { ScriptedModel, type ScriptedReply } from '../../src/testing';
+import { withoutBreakpoints } from '../../src/testing/without-breakpoints';
 import { installRuntime } from '../../src/workers/runtime';
 import { until } from '../support/cli';
 import { type DevServer, startDevServer } from '../support/dev-server';
@@ -41,7 +42,7 @@ class WatchedStore extends FileArtifactStore {
 /** A model numbers its answers, so each agent gets its own. */
 const makeModel = () =>
   ScriptedModel.imitate('openai/gpt-6-luna', async ({ body }) => {
-    requests.push(body);
+    requests.push(withoutBreakpoints(body));
     const move = moves.shift() ?? 'No move is left.';
     const reply = typeof move === 'function' ? await move() : move;
     const answer = typeof reply === 'string' ? ({ kind: 'answer', text: reply } as const) : reply;

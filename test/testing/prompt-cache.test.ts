@@ -60,7 +60,7 @@ describe("OpenAI's simulated cache", () => {
       cache.use({ ...request(model, mark, user('First')), ...options });
       const { read, written } = cache.use({ ...request(model, mark, user(textOf(1000))), ...options });
       expect([read, written['30m'] + written['5m']]).toEqual(
-        tokens.map((count) => expect.closeTo(count, -2)),
+        tokens.map((count) => expect.closeTo(Number(count), -2)),
       );
     },
   );

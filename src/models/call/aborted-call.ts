@@ -17,6 +17,8 @@ export interface AbortedCall {
   /** Size of the request without its files. */
   readonly inputBytes: number;
   readonly fileTokens: number;
+  /** True if the call may write to the long cache. */
+  readonly forAnHour?: boolean;
   /** Size of the output that has arrived. */
   readonly outputBytes: number;
   readonly elapsedMs: number;
@@ -30,7 +32,8 @@ export function estimateAborted(call: AbortedCall, reserved: Amount): ModelUsage
   const inputTokens = Math.min(input, reserved.tokens);
   const outputTokens = Math.min(seen + hidden, reserved.tokens - inputTokens);
   // The provider has not reported what it had cached, so the input counts as a write to its cache.
-  const usage = usageOf(call.model, { inputTokens, cacheWriteTokens: inputTokens, outputTokens }, call.price);
+  const writes = { cacheWriteTokens: inputTokens, cacheWrite1hTokens: call.forAnHour ? inputTokens : 0 };
+  const usage = usageOf(call.model, { inputTokens, ...writes, outputTokens }, call.price);
   return { ...usage, microUsd: Math.min(usage.microUsd, reserved.microUsd), unseen: 1 };
 }
 

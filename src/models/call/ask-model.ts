@@ -16,7 +16,7 @@ import { type Ask, withAnswerTool } from '../output/answer-tool';
 import { finished } from '../output/finish-reason';
 import { withGrammarSchemas } from '../output/grammar-schema';
 import { withValidReasoning } from '../providers/bound-reasoning';
-import { withPromptCaching } from '../providers/prompt-caching';
+import { type PromptReuse, withPromptCaching } from '../providers/prompt-caching';
 import { restoreDetails, withDetails } from '../providers/reasoning-details';
 import { withoutRefusedReasoning } from '../providers/refused-reasoning';
 import { withToolsAsText } from '../providers/tools-as-text';
@@ -36,6 +36,7 @@ export function createAsk(
   name: string,
   onPiece?: OnPiece | 'ifRequired',
   log?: Pick<AgentLog, 'warn'>,
+  reuse?: PromptReuse,
 ): Ask {
   const ask =
     onPiece === 'ifRequired'
@@ -43,11 +44,12 @@ export function createAsk(
       : onPiece === undefined
         ? wholeAnswers(model)
         : streaming(model, name, onPiece, log);
+  const caching = withPromptCaching(model, name, ask, reuse);
   const complete: Ask = async (params) => {
     const readable = withToolsAsText({ ...params, prompt: wellFormed(params.prompt) }, model.provider);
     const request = withReasoning(withGrammarSchemas(withWholeSchemas(readable), model.provider));
     await flushWordings();
-    const answer = await ask(withPromptCaching(request, model.provider, name));
+    const answer = await caching(request);
     return noteStatedCost(withDetails(withInputs(finished(answer, params.maxOutputTokens))), name);
   };
   const repairing = withValidReasoning(withoutRefusedReasoning(model, complete));

@@ -47,6 +47,7 @@ import { priceOf } from '../cost/prices';
 import { convertRequestFiles } from '../providers/convert-files';
 import { openModel } from '../providers/providers';
 import { withSdkFiles } from '../providers/sdk-files';
+import type { PromptReuse } from '../providers/prompt-caching';
 import { type OnPiece, isContent } from '../streams/streamed';
 import { ToolRun } from '../tools/tool-run';
 import { chooseBreakerKey } from './breaker-key';
@@ -296,7 +297,7 @@ export class ModelCalls {
     const mustHold = makeHoldTest(this.conversation);
     const reader = holdsText && model.stream === true ? { ...model, stream: (): void => undefined } : model;
     const received = withOrigin(
-      await sendCall(reader, request, context, {
+      await sendCall({ ...reader, reuse: describeReuse(this.conversation) }, request, context, {
         countPiece: onPiece,
         describe: this.describeTool,
         mustHold,
@@ -391,6 +392,12 @@ function needsResults({ content }: Answer): boolean {
   return content.some((part) =>
     part.type === 'tool-call' ? part.providerExecuted !== true : part.type === 'tool-approval-request',
   );
+}
+
+function describeReuse({ fixedInstructions, settings, turn, remembered }: WithParts<unknown>): PromptReuse {
+  // The settings of a side call have no instructions, and no turn continues it.
+  if (settings.instructions === undefined) return {};
+  return { fixedInstructions, isChat: turn !== undefined || remembered?.isQuoted === false };
 }
 
 async function openForConversation(

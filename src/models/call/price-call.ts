@@ -26,7 +26,7 @@ import { fileTokens } from '../file-tokens/file-tokens';
 import { type SplitPrompt, splitFiles } from '../file-tokens/split-files';
 import { deliverFiles } from '../pictures/deliver-files';
 import { type Tokens, dearestOutput, priceInTier, reserveFor, usageOf, wholeMicroUsd } from '../cost/prices';
-import { cachesForAnHour } from '../providers/prompt-caching';
+import { cachesForAnHour } from '../providers/cache-breakpoints';
 import { listVersion6Requests, selectPrompts } from '../providers/recorded-form';
 import { omitConvertedOutput } from '../schemas/converted-output';
 import type { OnPiece } from '../streams/streamed';
@@ -79,7 +79,8 @@ export function priceCall(
   const estimate: OnAbort['estimate'] = (elapsedMs, reserved) => {
     // The provider's tools may have read pages or run code, which no stream shows in full.
     if (params.tools?.some(({ type }) => type === 'provider')) return undefined;
-    const sent = { model: name, price, inputBytes: most.inputBytes, fileTokens: most.fileTokens };
+    const { inputBytes, forAnHour } = most;
+    const sent = { model: name, price, inputBytes, fileTokens: most.fileTokens, forAnHour };
     return estimateAborted({ ...sent, outputBytes, elapsedMs }, reserved);
   };
   const identify = (request: LanguageModelV3CallOptions): object => ({

@@ -17,6 +17,7 @@ import { modelFailure } from './model-failure';
 import { logDroppedPictures, logDroppedReasoning } from '../providers/bound-reasoning';
 import { convertRequestFiles } from '../providers/convert-files';
 import { withSupportedEffort } from '../providers/supported-effort';
+import type { PromptReuse } from '../providers/prompt-caching';
 import { withTextFiles } from '../providers/text-files';
 import { type OnPiece, isContent } from '../streams/streamed';
 import { noteMiddlewareLimit } from './middleware-limit';
@@ -34,6 +35,7 @@ export interface OpenModel extends PricedModel {
   readonly live?: LiveResponse;
   /** Resolves the names of files in the answer, before it is shown or recorded. */
   readonly named?: NamedRequest | undefined;
+  readonly reuse?: PromptReuse;
 }
 
 /** Headers can hold cookies and keys. So they bypass the record, and only the attempt that has sent the call has them. */
@@ -50,7 +52,7 @@ interface SendListeners {
 
 /** Returns the answer to record. Throws ModelRefused or ModelUnavailable. */
 export async function sendCall(
-  { name, model, stream, live, named }: OpenModel,
+  { name, model, stream, live, named, reuse, hasMiddleware }: OpenModel,
   params: LanguageModelV3CallOptions,
   context: SendContext,
   { countPiece, describe, mustHold }: SendListeners = {},
@@ -69,7 +71,7 @@ export async function sendCall(
     try {
       const readable = withTextFiles(convertRequestFiles(params, model), model.provider);
       const request = withSupportedEffort(readable, name, model.provider);
-      const answer = await createAsk(model, name, listen, context.log)(request);
+      const answer = await createAsk(model, name, listen, context.log, { ...reuse, hasMiddleware })(request);
       if (live !== undefined) live.headers = answer.response?.headers;
       const noted = params.maxOutputTokens === undefined ? noteMiddlewareLimit(answer) : answer;
       const content = noted.content.map((part) =>

@@ -34,9 +34,12 @@ export function withMissingParagraphs(
   );
 }
 
+/** The start of the paragraph that ends the use of tools. */
+export const LAST_CALL_RULE = 'You cannot call tools any more, since';
+
 /** `reason`: a result of `lastCallReason`. */
 export function withLastCallRule(instructions: Instructions, reason: string): Instructions {
-  const rule = `You cannot call tools any more, since ${reason}. Answer now with what you know, and say what is missing.`;
+  const rule = `${LAST_CALL_RULE} ${reason}. Answer now with what you know, and say what is missing.`;
   return withParagraphs(instructions, [wording(rule)]);
 }
 

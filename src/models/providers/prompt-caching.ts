@@ -1,107 +1,113 @@
 /**
- * Requests prompt caching for Claude, which caches nothing unless a request asks for it. The request is
- * changed only when it is sent, so caching is not part of a record's key.
+ * Decides which prefixes of a prompt the provider caches. Claude, and GPT from 5.6 on, reuse only a prefix that has
+ * ended at a breakpoint, and charge extra for writing it. The request is changed only when it is sent, so caching is
+ * not part of a record's key.
+ *
+ * 1. Fixed instructions always get a breakpoint. Computed ones get it if they are likely to be sent again.
+ * 2. The conversation gets breakpoints only if a later call is likely to continue it.
+ * 3. A request with the user's own breakpoints stays as it is.
  */
-import type {
-  LanguageModelV3CallOptions,
-  LanguageModelV3Prompt,
-  SharedV3ProviderOptions,
-} from '@ai-sdk/provider';
-import { isRecord } from '../../core/values/json';
-import { baseModel } from './base-model';
+import type { LanguageModelV3, LanguageModelV3CallOptions, LanguageModelV3Prompt } from '@ai-sdk/provider';
+import { valueAt } from '../../core/values/json';
+import { digest } from '../../util/digest';
+import { LAST_CALL_RULE } from '../loop/instructions';
+import type { Ask } from '../output/answer-tool';
+import { addOptions, findCacheFormat, withoutCacheControl } from './cache-breakpoints';
+import { readErrorText } from './history-repairs';
+import { splitInstructions } from './split-instructions';
 
 type Request = LanguageModelV3CallOptions;
 
-/** Models that support caching on all hosts. */
-const CACHES = /^anthropic\/claude-(?!instant|v?2|3)/;
-/** Names of the cache option in the packages of Anthropic, OpenRouter and Bedrock. */
-const OPTIONS = ['cacheControl', 'cache_control', 'cachePoint'] as const;
-/** Names of OpenAI's cache options. Compatible servers get them as they are written. */
-const OPENAI_OPTIONS = ['promptCacheOptions', 'promptCacheBreakpoint', 'prompt_cache_options'] as const;
-
-/**
- * Returns `request` with caching if a later call is likely to repeat its prompt. `provider` is the provider
- * id of the AI SDK, and `name` is `provider/model`. The user's own cache options take precedence, and
- * `anthropic.cacheControl: false` turns caching off.
- */
-export function withPromptCaching(request: Request, provider: string, name: string): Request {
-  const { cacheControl: own, ...anthropic } = request.providerOptions?.['anthropic'] ?? {};
-  const plain = { ...request, providerOptions: { ...request.providerOptions, anthropic } };
-  if (own === false) return plain;
-  if (!CACHES.test(baseModel(name).name) || cacheOptionsOf(plain).length > 0) return request;
-  if (own === undefined && !isContinued(request)) return request;
-  if (provider === 'gateway' && request.providerOptions?.['gateway']?.['caching'] !== undefined)
-    return request;
-  if (provider.endsWith('.messages') || provider === 'gateway') {
-    return own === undefined
-      ? withBreakpoints(request, { anthropic: { cacheControl: { type: 'ephemeral' } } })
-      : request;
-  }
-  // The other packages do not read Anthropic's option, so it is translated.
-  const control = isRecord(own) ? own : { type: 'ephemeral' };
-  if (provider === 'amazon-bedrock') {
-    return withBreakpoints(plain, { bedrock: { cachePoint: { ...control, type: 'default' } } });
-  }
-  if (!provider.startsWith('openrouter')) return request;
-  const providerOptions = merged(plain.providerOptions, { openrouter: { cache_control: control } });
-  return { ...plain, providerOptions };
+/** Facts about the reuse of a prompt that the request does not show. */
+export interface PromptReuse {
+  /** The agent's instructions, if no function has made them. */
+  readonly fixedInstructions?: string | undefined;
+  /** True in a chat, whose next turn continues this request. */
+  readonly isChat?: boolean;
+  /** True if middleware gets the prompt. It may expect the instructions in one message. */
+  readonly hasMiddleware?: boolean | undefined;
 }
 
-/** Returns true if the request asks for the long cache, which has a higher price: 1 hour for Claude, 12 at OpenAI. */
-export function cachesForAnHour(request: Request): boolean {
-  return cacheOptionsOf(request, [...OPTIONS, ...OPENAI_OPTIONS]).some(
-    (option) => isRecord(option) && (option['ttl'] === '1h' || option['ttl'] === '12h'),
-  );
+/** Models whose server has refused the cache fields, as some proxies do. */
+const refusing = new WeakSet<LanguageModelV3>();
+
+/** Wraps `ask`: adds breakpoints, unless the server of `model` refuses them. `name` is its `provider/model`. */
+export function withPromptCaching(model: LanguageModelV3, name: string, ask: Ask, reuse?: PromptReuse): Ask {
+  return async (given) => {
+    const isOff = given.providerOptions?.['anthropic']?.['cacheControl'] === false;
+    // Anthropic's package accepts only an object.
+    const request = isOff ? withoutCacheControl(given) : given;
+    const marked =
+      isOff || refusing.has(model) ? request : addBreakpoints(request, model.provider, name, reuse);
+    try {
+      return await ask(marked);
+    } catch (error) {
+      if (marked === request || !refusesCaching(error)) throw error;
+      const answer = await ask(request);
+      refusing.add(model);
+      return answer;
+    }
+  };
 }
 
-/** Returns true in a tool loop or a conversation. The last call of a tool loop may have no tools. */
-function isContinued({ tools = [], prompt }: Request): boolean {
+function addBreakpoints(given: Request, provider: string, name: string, reuse: PromptReuse = {}): Request {
+  const format = findCacheFormat(given, provider, name);
+  if (format === undefined) return given;
+  const isContinued = willBeContinued(given, reuse);
+  const request = addOptions(format.request, isContinued ? format.continuedOptions : format.finalOptions);
+  const { prompt, shared } = splitInstructions(request.prompt, reuse.hasMiddleware);
+  if (!isContinued && !format.isRequested && !areRepeated(shared, reuse)) return request;
+  const ends = isContinued ? listConversationEnds(prompt) : [];
+  const marked = prompt.map((message, index) => {
+    if (message.role === 'assistant' || message.content === '') return message;
+    // Of several system messages, the first is the most likely to stay the same.
+    if (message.role === 'system' && index < shared.length && (index === 0 || index === shared.length - 1))
+      return addOptions(message, format.instructionOptions);
+    return ends.includes(index) ? addOptions(message, format.messageOptions) : message;
+  });
+  return { ...request, prompt: marked };
+}
+
+/** Returns true in a tool loop or a conversation. The last call of a tool loop has no tools, so no other call shares its prefix. */
+function willBeContinued(
+  { tools = [], prompt, providerOptions = {} }: Request,
+  { isChat }: PromptReuse,
+): boolean {
   if (tools.length > 0) return true;
-  return prompt.at(-1)?.role !== 'tool' && prompt.some(({ role }) => role === 'assistant');
-}
-
-/** Returns the cache options of the request and of its tools, messages and parts. */
-function cacheOptionsOf(request: Request, names: readonly string[] = OPTIONS): unknown[] {
-  const parts = request.prompt.flatMap(({ content }): readonly object[] =>
-    typeof content === 'string' ? [] : content,
+  if (prompt.some(({ role, content }) => role === 'system' && content.includes(LAST_CALL_RULE))) return false;
+  if (prompt.at(-1)?.role === 'tool') return false;
+  const hasStoredHistory = Object.values(providerOptions).some(
+    (options) => options?.['previousResponseId'] ?? options?.['conversation'],
   );
-  const outputs = parts.flatMap((part) => ('output' in part && isRecord(part.output) ? [part.output] : []));
-  const outputParts = outputs.flatMap(({ type, value }) => (type === 'content' ? (value as object[]) : []));
-  return [request, ...(request.tools ?? []), ...request.prompt, ...parts, ...outputs, ...outputParts]
-    .flatMap((holder: { providerOptions?: SharedV3ProviderOptions } | object) =>
-      'providerOptions' in holder ? Object.values(holder.providerOptions ?? {}) : [],
-    )
-    .flatMap((options) => names.map((name) => options?.[name]))
-    .filter((option) => option !== undefined);
-}
-
-function withBreakpoints(request: Request, breakpoint: SharedV3ProviderOptions): Request {
-  const marked = breakpointsOf(request.prompt);
-  const prompt = request.prompt.map((message, index) =>
-    marked.includes(index)
-      ? { ...message, providerOptions: merged(message.providerOptions, breakpoint) }
-      : message,
-  );
-  return { ...request, prompt };
+  return isChat === true || hasStoredHistory || prompt.some(({ role }) => role === 'assistant');
 }
 
 /**
- * Returns the indexes of the messages that end a cached prefix: the instructions, which other steps share,
- * the end of the previous request, and the end of this one. Anthropic searches only 20 blocks before a
- * breakpoint, so it would miss the previous request after many parallel tool calls.
+ * Returns the indexes of the messages that end the previous request and this one. Anthropic searches only 20 blocks
+ * before a breakpoint, so it could miss the previous request after many parallel tool calls.
  */
-function breakpointsOf(prompt: LanguageModelV3Prompt): number[] {
-  return [
-    prompt.findIndex(({ role }) => role !== 'system') - 1,
-    prompt.findLastIndex(({ role }) => role === 'assistant') - 1,
-    prompt.length - 1,
-  ].filter((index) => prompt[index]?.role !== 'assistant' && prompt[index]?.content !== '');
+function listConversationEnds(prompt: LanguageModelV3Prompt): number[] {
+  return [prompt.findLastIndex(({ role }) => role === 'assistant') - 1, prompt.length - 1];
 }
 
-function merged(
-  options: SharedV3ProviderOptions | undefined,
-  more: SharedV3ProviderOptions,
-): SharedV3ProviderOptions {
-  const added = Object.entries(more).map(([name, values]) => [name, { ...options?.[name], ...values }]);
-  return { ...options, ...(Object.fromEntries(added) as SharedV3ProviderOptions) };
+/** Hashes of the computed instructions that this process has sent. */
+const sentInstructions = new Set<string>();
+const SENT_INSTRUCTIONS_KEPT = 10_000;
+
+/** Returns true for fixed instructions, and for computed ones from their second use. Those may differ in each call. */
+function areRepeated([first]: readonly string[], { fixedInstructions }: PromptReuse): boolean {
+  if (first === undefined) return false;
+  if (fixedInstructions !== undefined && first.startsWith(fixedInstructions)) return true;
+  const hash = digest(first);
+  if (sentInstructions.has(hash)) return true;
+  if (sentInstructions.size >= SENT_INSTRUCTIONS_KEPT) sentInstructions.clear();
+  sentInstructions.add(hash);
+  return false;
+}
+
+function refusesCaching(error: unknown): boolean {
+  const status = valueAt(error, ['statusCode']);
+  const text = readErrorText(error);
+  if ((status !== 400 && status !== 422) || text.includes('cassette_miss')) return false;
+  return /prompt.?cach|cache.?(?:control|point)/i.test(text);
 }

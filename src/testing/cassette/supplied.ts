@@ -2,11 +2,11 @@
 import { canonicalJson, isRecord, valueAt } from '../../core/values/json';
 import { wellFormed } from '../../models/providers/well-formed';
 import { digest } from '../../util/digest';
+import { withoutBreakpoints } from '../without-breakpoints';
 import type { Wordings } from './wordings';
 
 /** Budgets change the output limit. */
 const LIMITS = ['max_tokens', 'max_completion_tokens', 'max_output_tokens'] as const;
-const BREAKPOINTS = ['cache_control', 'system.cache_control', 'messages.content.cache_control'] as const;
 const REASONING = ['messages.reasoning_content', 'messages.reasoning_details'] as const;
 /** The field with the messages in Chat Completions and Anthropic's API, and that in the Responses API. */
 const MESSAGE_FIELDS = ['messages', 'input'] as const;
@@ -28,8 +28,16 @@ export function toSupplied(body: unknown, wordings: Wordings): unknown {
   const reduced: unknown = JSON.parse(JSON.stringify(withoutVariableFields(body)), (_key, value: unknown) =>
     typeof value === 'string' ? hashIfData(wordings.replace(value)) : value,
   );
-  if (!isRecord(reduced)) return reduced;
-  const supplied = { ...reduced };
+  return isRecord(reduced) ? simplify(reduced) : reduced;
+}
+
+/** Returns the part of a result of {@link toSupplied} that is compared. Earlier releases kept OpenAI's breakpoints in it. */
+export function toComparedBody(supplied: unknown): unknown {
+  return withoutTrustMarks(isRecord(supplied) ? simplify(withoutBreakpoints(supplied)) : supplied);
+}
+
+function simplify(body: Readonly<Record<string, unknown>>): unknown {
+  const supplied = { ...body };
   if ('system' in supplied) supplied['system'] = simplifyContent(supplied['system']);
   if (supplied['system'] === '') delete supplied['system'];
   const { field, messages } = readMessages(supplied);
@@ -37,8 +45,8 @@ export function toSupplied(body: unknown, wordings: Wordings): unknown {
   return supplied;
 }
 
-/** Removes the marks from a result of {@link toSupplied}. Cadre decides which texts get them, so they do not count. */
-export function withoutTrustMarks(supplied: unknown): unknown {
+/** Cadre decides which texts get the marks, so they do not count. */
+function withoutTrustMarks(supplied: unknown): unknown {
   return JSON.parse(JSON.stringify(supplied), (_key, value: unknown) =>
     typeof value === 'string' ? hashIfData(value.replace(MARKS, '')) : value,
   );
@@ -46,7 +54,8 @@ export function withoutTrustMarks(supplied: unknown): unknown {
 
 /** Removes the fields that depend on budgets, on timing and on the provider's cache. */
 export function withoutVariableFields(body: unknown): unknown {
-  return wellFormed(withoutFields(body, [...LIMITS, ...BREAKPOINTS, ...REASONING])) ?? null;
+  const unmarked = isRecord(body) ? withoutBreakpoints(body) : body;
+  return wellFormed(withoutFields(unmarked, [...LIMITS, ...REASONING])) ?? null;
 }
 
 /** Removes the fields with these dotted paths. A path applies to every item of a list. */

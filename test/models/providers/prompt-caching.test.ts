@@ -1,5 +1,6 @@
 // Uses the real AI SDK with a scripted model that simulates Anthropic's cache.
 import type {
+  LanguageModelV3,
   LanguageModelV3CallOptions,
   LanguageModelV3Prompt,
   SharedV3ProviderOptions,
@@ -8,6 +9,8 @@ import { ToolLoopAgent, tool } from 'ai';
 import { z } from 'zod';
 import type { ModelUsage } from '../../../src/core/budget/usage';
 import { modelAgent } from '../../../src/models/model-agent';
+import { MEMORY_RULE } from '../../../src/models/memory/memory-paragraph';
+import { withoutVariableFields } from '../../../src/testing/cassette/supplied';
 import { withPromptCaching } from '../../../src/models/providers/prompt-caching';
 import { openModel } from '../../../src/models/providers/providers';
 import { countTokens } from '../../../src/models/call/price-call';
@@ -98,20 +101,13 @@ test('a conversation is cached, and the key of its record has no cache options',
   expect(usage?.microUsd).toBeLessThan(1000);
 });
 
-test('a single question and the models of other makers get no cache options', async () => {
-  await call({ prompt: conversation().slice(0, 2) });
-  expect(lastBody()).not.toContain('cache_control');
-  await call({ prompt: conversation() }, 'openrouter/openai/gpt-5.4');
-  expect(lastBody()).not.toContain('cache_control');
-});
-
 test.each([false, true])(
   'a write for one hour is reserved and charged at twice the input price (stream: %s)',
   async (stream) => {
     const { reserves, usage } = await call({ prompt: conversation(), providerOptions: HOUR }, SONNET, stream);
-    expect(lastBody().match(/"cache_control":{.*?}/g)).toEqual([
-      '"cache_control":{"type":"ephemeral","ttl":"1h"}',
-    ]);
+    expect(lastBody().match(/"cache_control":{.*?}/g)).toEqual(
+      Array(3).fill('"cache_control":{"type":"ephemeral","ttl":"1h"}'),
+    );
     expect(usage?.microUsd).toBeGreaterThan(2000 * 6);
     expect(reserves?.microUsd).toBe(((reserves?.tokens ?? 0) - 32_000) * 6 + 32_000 * 15);
   },
@@ -138,35 +134,89 @@ test("the user's breakpoints are the only ones, and each is charged for its life
   expect(usage?.microUsd).toBeCloseTo(2000 * 6 + 4000 * 3.75, -3.3);
 });
 
-test('Claude through OpenRouter gets the option of the whole request', async () => {
-  const name = 'openrouter/anthropic/claude-sonnet-4.6';
-  await call({ prompt: conversation() }, name);
-  expect(lastBody()).toContain('"cache_control":{"type":"ephemeral"}');
-  await call({ prompt: conversation(), providerOptions: HOUR }, name);
-  expect(lastBody()).toContain('"cache_control":{"type":"ephemeral","ttl":"1h"}');
+describe('hosts of model objects', () => {
+  const CLAUDE = { anthropic: { cacheControl: { type: 'ephemeral' } } };
+  const GPT = { openai: { promptCacheBreakpoint: { mode: 'explicit' } } };
+  const BEDROCK = { bedrock: { cachePoint: { type: 'default' } } };
+  const OPENROUTER = { openrouter: { cacheControl: { type: 'ephemeral' } } };
+
+  async function send(provider: string, id: string, request: LanguageModelV3CallOptions) {
+    const ask = jest.fn();
+    await withPromptCaching({ provider } as LanguageModelV3, `${provider.split('.')[0]}/${id}`, ask)(request);
+    return ask.mock.calls[0][0] as LanguageModelV3CallOptions;
+  }
+
+  it.each([
+    ['amazon-bedrock', 'us.anthropic.claude-opus-5-5', BEDROCK, BEDROCK],
+    ['vertex.anthropic.messages', 'claude-opus-5-5', CLAUDE, CLAUDE],
+    ['gateway', 'anthropic/claude-opus-5.5', CLAUDE, CLAUDE],
+    ['openrouter', 'anthropic/claude-opus-5.5', OPENROUTER, undefined],
+    ['gateway', 'openai/gpt-6-luna', GPT, undefined],
+    ['azure.responses', 'gpt-5.6-luna', GPT, undefined],
+  ])('%s gets its own kind of breakpoint for %s', async (provider, id, instructions, message) => {
+    const { prompt } = await send(provider, id, { prompt: conversation() });
+    const options = prompt.map(({ providerOptions }) => providerOptions);
+    expect(options).toMatchObject([instructions, message, undefined, message]);
+  });
+
+  it.each([
+    ['amazon-bedrock', 'anthropic.claude-3-haiku-20240307-v1:0', {}],
+    ['azure.responses', 'gpt-35-turbo', {}],
+    ['azure.responses', 'my-deployment', {}],
+    ['openai.responses', 'gpt-5.5', {}],
+    ['compatible.chat', 'gpt-6-luna', {}],
+    ['openrouter', 'google/gemini-3.7-flash', {}],
+    ['gateway', 'anthropic/claude-opus-5.5', { gateway: { caching: 'auto' } }],
+    ['openai.responses', 'gpt-6-luna', { openai: { promptCacheOptions: { mode: 'explicit' } } }],
+  ])('a request to %s for %s with %j stays as it is', async (provider, id, providerOptions) => {
+    const request = { prompt: conversation(), providerOptions };
+    expect(await send(provider, id, request)).toBe(request);
+  });
 });
 
 test.each([
-  [
-    'amazon-bedrock',
-    'amazon-bedrock/us.anthropic.claude-opus-5-5',
-    { bedrock: { cachePoint: { type: 'default' } } },
-  ],
-  ['amazon-bedrock', 'amazon-bedrock/anthropic.claude-3-haiku-20240307-v1:0', undefined],
-  [
-    'vertex.anthropic.messages',
-    'vertex/claude-opus-5-5',
-    { anthropic: { cacheControl: { type: 'ephemeral' } } },
-  ],
-])('%s gets its own kind of breakpoint for %s', (provider, name, breakpoint) => {
-  const { prompt } = withPromptCaching({ prompt: conversation() }, provider, name);
-  expect(prompt.map(({ providerOptions }) => providerOptions)).toEqual([
-    breakpoint,
-    breakpoint,
-    undefined,
-    breakpoint,
-  ]);
+  SONNET,
+  'openai/gpt-6-luna',
+  'openrouter/anthropic/claude-sonnet-4.6',
+  'openrouter/openai/gpt-6-luna',
+])('cassettes and keys do not show the breakpoints and the split instructions of %s', async (name) => {
+  const system = { role: 'system', content: `Help.\n\n${MEMORY_RULE}\nIt is empty.` } as const;
+  const prompt = conversation().with(0, system);
+  await call({ prompt, providerOptions: OFF }, name);
+  const plain = model.calls.at(-1)?.request.body;
+  const { request } = await call({ prompt }, name);
+  expect(lastBody()).toMatch(/"Help\.","(?:cache_control|prompt_cache_breakpoint)"/);
+  expect(withoutVariableFields(model.calls.at(-1)?.request.body)).toEqual(withoutVariableFields(plain));
+  expect(request).toMatchObject({ prompt });
+  expect(JSON.stringify(request)).not.toMatch(/cache/i);
 });
+
+test('a server that refuses the breakpoints gets the request without them, and then no more', async () => {
+  const name = 'openai/gpt-6-sol';
+  const opened = await openModel(name);
+  model.calls.length = 0;
+  model.becomes(({ body }) =>
+    JSON.stringify(body).includes('prompt_cache')
+      ? { kind: 'error', status: 400, message: 'prompt_cache_breakpoint is not supported on this model' }
+      : 'done',
+  );
+  await observedCall(opened, name, { prompt: conversation() });
+  await observedCall(opened, name, { prompt: conversation() });
+  expect(model.calls.map(({ reply }) => reply === 'done')).toEqual([false, true, true]);
+});
+
+test.each([
+  ['30m', 1.25],
+  ['12h', 2.5],
+])(
+  "a write to OpenAI's cache for %s is reserved and charged at %d times the input price",
+  async (ttl, factor) => {
+    const providerOptions = { openai: { promptCacheOptions: { ttl } } };
+    const { reserves, usage } = await call({ prompt: conversation(), providerOptions }, 'openai/gpt-6-luna');
+    expect(usage?.microUsd).toBeGreaterThan(2000 * 0.1 * factor);
+    expect(reserves?.microUsd).toBeGreaterThan(8000 * 0.1 * factor);
+  },
+);
 
 test.each([
   [
