@@ -37,11 +37,17 @@ export type ReadNumber =
 
 const NUMBER = /^([+\-−]?)(\d[\d.,\s'’]*|[.,]\d+)(e[+-]?\d+)?$/i;
 const WHOLE = /^(?:\d*|[1-9]\d{0,2}(?:([.,\s'’])\d{3})(?:\1\d{3})*)$/;
+/** The most common forms, which `Number` reads faster. Three decimals may be thousands. */
+const PLAIN_WHOLE = /^-?\d+$/;
+const PLAIN_DECIMAL = /^-?\d+\.(?:\d\d?|\d{4,})$/;
 
 /** Reads a number as people and spreadsheets write it, such as `1.234,50`. Returns undefined for any other text. */
 export function readNumber(text: string): ReadNumber | undefined {
-  const [, sign = '', digits, exponent = ''] = NUMBER.exec(text) ?? [];
-  if (digits === undefined) return undefined;
+  if (PLAIN_WHOLE.test(text)) return { kind: 'certain', value: Number(text) };
+  if (PLAIN_DECIMAL.test(text)) return { kind: 'certain', value: Number(text), decimal: '.' };
+  const match = NUMBER.exec(text);
+  if (match === null) return undefined;
+  const [, sign = '', digits = '', exponent = ''] = match;
   const separators = digits.replace(/[^.,]/g, '');
   const last = separators.at(-1) as DecimalSeparator | undefined;
   // A separator that occurs several times separates thousands.

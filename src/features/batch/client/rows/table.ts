@@ -8,6 +8,8 @@ import { SAMPLE_RECORDS, type TableRecord, headerIndex, isFilled, isValue } from
 import { type Total, Totals } from './totals';
 
 const SHOWN_LENGTH = 40;
+/** Only a date that ends with its year can show the order of day and month. Reading the others would waste time. */
+const DATE_WITH_ORDER = /[-/.] ?\d\d?[-/.] ?\d{4}/;
 
 /** Turns records into rows of texts, and collects how each column writes numbers and dates. */
 export class Table {
@@ -143,7 +145,7 @@ export class Table {
       entries.push([name || unnamed(index), cell]);
       if (!/\d[-/.,]|[.,]\d/.test(cell)) continue;
       const number = readNumber(cell.trim());
-      const date = readDate(cell.trim());
+      const date = DATE_WITH_ORDER.test(cell) ? readDate(cell.trim()) : undefined;
       if (numbers?.includes(index)) observe(this.decimals, name, '.');
       else if (number?.kind === 'certain') observe(this.decimals, name, number.decimal);
       if (date?.kind === 'certain') observe(this.dateOrders, name, date.order);

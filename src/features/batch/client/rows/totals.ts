@@ -1,5 +1,5 @@
 /** Finds the lines of a table that add up other lines. A batch would pay such a sum again. */
-import type { DecimalSeparator } from '../../../../core/text/typed-number';
+import { type ReadNumber, readNumber } from '../../../../core/text/typed-number';
 import { readCellNumber } from '../../core/cell-number';
 import { type TableRecord, isFilled, isValue } from './table-header';
 
@@ -26,12 +26,20 @@ const POSSIBLE_LABEL = new RegExp(`(?<!\\p{L})(?:${WORDS}|summ?a|somm?a|ergebnis
 const CELL_MAXIMUM_LENGTH = 60;
 /** Fewest numbers that a line without a label must add up. Sums of two occur by chance. */
 const ADDENDS_MINIMUM = 3;
-const DECIMALS: readonly DecimalSeparator[] = ['.', ','];
+/** A small letter other than an exponent's, or a hyphen between digits. Most texts and dates have one. */
+const NO_AMOUNT = /[a-df-z]|\d-\d/;
 
 /** The value of a cell with a decimal point, and with a decimal comma. They differ only for texts like `1.234`. */
-type Amount = readonly number[];
+type Amount = readonly [withPoint: number, withComma: number];
 /** The amounts of a line by the indexes of their columns. */
 type Amounts = ReadonlyMap<number, Amount>;
+const ZERO: Amount = [0, 0];
+
+interface ColumnSum {
+  withPoint: number;
+  withComma: number;
+  addends: number;
+}
 
 export class Totals {
   private readonly found: Total[] = [];
@@ -42,17 +50,21 @@ export class Totals {
   /** A line that is a total unless further rows follow. */
   private last: Total | undefined;
   private previous: TableRecord | undefined;
+  /** True at the index of a column of ids, which are not amounts. */
+  private readonly isId: readonly boolean[];
 
   /** `accepted`: the lines that the user has declared to be rows. */
   constructor(
     private readonly columns: readonly string[],
     private readonly accepted: readonly number[],
-  ) {}
+  ) {
+    this.isId = columns.map((name) => name.toLowerCase() === 'id');
+  }
 
   add(record: TableRecord): void {
     const { line, cells } = record;
     const amounts = this.readAmounts(cells);
-    const text = cells.find((cell) => isFilled(cell) && !isValue(cell) && !readAmount(cell))?.trim() ?? '';
+    const text = cells.find((cell, index) => !amounts.has(index) && isText(cell))?.trim() ?? '';
     const label = findLabel(text, cells);
     const labelled = { line, sign: { label } };
     const { previous } = this;
@@ -106,41 +118,47 @@ export class Totals {
 
   private readAmounts(cells: readonly string[]): Amounts {
     const amounts = new Map<number, Amount>();
-    for (const [index, cell] of cells.entries()) {
-      const amount = this.columns[index]?.toLowerCase() === 'id' ? undefined : readAmount(cell);
+    cells.forEach((cell, index) => {
+      const amount = this.isId[index] ? undefined : readAmount(cell);
       if (amount !== undefined) amounts.set(index, amount);
-    }
+    });
     return amounts;
   }
 }
 
 /** The sums of some lines by column. Zeros do not count, so a column of 0 and 1 rarely looks like a sum. */
 class Sums {
-  private readonly columns = new Map<number, { readonly sums: Amount; readonly addends: number }>();
+  private readonly columns: (ColumnSum | undefined)[] = [];
 
   add(amounts: Amounts): void {
-    for (const [column, amount] of amounts) {
-      if (amount[0] === 0) continue;
-      const { sums = [], addends = 0 } = this.columns.get(column) ?? {};
-      this.columns.set(column, {
-        sums: amount.map((one, at) => one + (sums[at] ?? 0)),
-        addends: addends + 1,
-      });
-    }
+    amounts.forEach((amount, column) => {
+      if (amount[0] === 0) return;
+      const sum = (this.columns[column] ??= { withPoint: 0, withComma: 0, addends: 0 });
+      sum.withPoint += amount[0];
+      sum.withComma += amount[1];
+      sum.addends += 1;
+    });
   }
 
   /** Returns a column in which `amounts` has the nonzero sum of at least `minimum` numbers. `extra`: a further line. */
   findColumn(amounts: Amounts, minimum: number, extra?: Amounts): number | undefined {
     for (const [column, amount] of amounts) {
-      const { sums = [], addends = 0 } = this.columns.get(column) ?? {};
-      const more = extra?.get(column) ?? [];
+      const { withPoint = 0, withComma = 0, addends = 0 } = this.columns[column] ?? {};
+      const more = extra?.get(column) ?? ZERO;
       if (addends + (more[0] ? 1 : 0) < minimum) continue;
-      const isSum = (one: number, at: number): boolean =>
-        Math.abs((sums[at] ?? 0) + (more[at] ?? 0) - one) < Math.abs(one) * 1e-9;
-      if (amount.some(isSum)) return column;
+      if (isNear(withPoint + more[0], amount[0]) || isNear(withComma + more[1], amount[1])) return column;
     }
     return undefined;
   }
+}
+
+/** Returns true if `sum` equals a nonzero `amount`, except for rounding errors. */
+function isNear(sum: number, amount: number): boolean {
+  return Math.abs(sum - amount) < Math.abs(amount) * 1e-9;
+}
+
+function isText(cell: string): boolean {
+  return isFilled(cell) && !isValue(cell) && readAmount(cell) === undefined;
 }
 
 /** Returns the cell that may label a line as a total. `first`: the first text of the line. */
@@ -152,12 +170,15 @@ function findLabel(first: string, cells: readonly string[]): string {
 
 /** Also reads a number with a currency. */
 function readAmount(cell: string): Amount | undefined {
-  if (cell.length > CELL_MAXIMUM_LENGTH || !/\d/.test(cell)) return undefined;
-  const text = cell.replace(/\p{Sc}|^[A-Z]{3} | [A-Z]{3}$/u, '').trim();
-  const number = readCellNumber(text);
+  if (cell.length > CELL_MAXIMUM_LENGTH || NO_AMOUNT.test(cell)) return undefined;
+  const number = readNumber(cell) ?? readMoney(cell);
   if (number === undefined) return undefined;
-  return DECIMALS.map((decimal) => {
-    if (number.kind === 'certain') return number.value;
-    return decimal === number.separator ? number.asDecimals : number.asThousands;
-  });
+  if (number.kind === 'certain') return [number.value, number.value];
+  const { asDecimals, asThousands } = number;
+  return number.separator === '.' ? [asDecimals, asThousands] : [asThousands, asDecimals];
+}
+
+function readMoney(cell: string): ReadNumber | undefined {
+  if (!/\d/.test(cell)) return undefined;
+  return readCellNumber(cell.replace(/\p{Sc}|^[A-Z]{3} | [A-Z]{3}$/u, '').trim());
 }
