@@ -77,7 +77,11 @@ export class CallCounter {
 
   /** The counts before the open answer. */
   get totals(): CallTally[] {
-    const remaining = this.listRemaining().map(toTally);
+    const remaining = this.listRemaining().map(({ name, work }) => ({
+      name,
+      completed: work === 'completed' ? 1 : 0,
+      started: 1,
+    }));
     return sumTallies([...this.handed, ...remaining, ...readOwnTotals(this.transcript.state)]);
   }
 
@@ -92,15 +96,11 @@ export class CallCounter {
     return [...this.rules.keys()].reduce((sum, name) => sum + this.countMissing(name), 0);
   }
 
-  /**
-   * Returns the paragraphs for the instructions. They are short, because a long text distracts a weak model. They
-   * leave out the calls of this conversation, so that the provider's cache still matches after a wait or a restart.
-   */
+  /** Returns the paragraphs for the instructions. They are short, because a long text distracts a weak model. */
   describeRules(): string[] {
     if (this.rules.size === 0) return [];
-    const inherited = sumTallies([...this.handed, ...this.remaining.map(toTally)]);
     const ranges = [...this.rules].map(([name, range]) => {
-      const completed = inherited.find((tally) => tally.name === name)?.completed ?? 0;
+      const { completed } = this.findTotal(name);
       return `${name} ${formatRange(range)}${completed === 0 ? '' : ` (${completed} already completed)`}`;
     });
     return [wording(`Tool calls for this request: ${ranges.join(', ')}.`, { calls: [...this.rules] })];
@@ -267,8 +267,4 @@ function readOwnTotals({ tallies, calls = [] }: LoopState): readonly CallTally[]
 
 function countNamed(calls: readonly { readonly name: string }[], name: string): number {
   return calls.filter((call) => call.name === name).length;
-}
-
-function toTally({ name, work }: RemainingCall): CallTally {
-  return { name, completed: work === 'completed' ? 1 : 0, started: 1 };
 }
