@@ -56,8 +56,7 @@ import { findRunningOwner } from '../workers/running-owner';
 import { within } from '../util/waiting';
 import { createKnowledgeWarning } from './knowledge-warning';
 import { recordsAllWork } from '../activities/definition/model-agent-mark';
-import { DeathWatch } from '../workers/deaths/death-watch';
-import { endLostAttempts } from '../workers/deaths/end-lost-attempts';
+import { DeathWatches } from '../workers/deaths/death-watches';
 import { MemoryLedger } from '../storage/ledger/memory-ledger';
 import { Admission } from '../workers/admission/admission';
 import { refuseDefaultFolder } from '../workers/admission/default-folder';
@@ -95,7 +94,7 @@ export class CadreWorker {
     private readonly streams: PartWriters,
     private readonly telemetry: WorkerTelemetry,
     private readonly start: WorkerStart,
-    private readonly deaths: DeathWatch,
+    private readonly deaths: DeathWatches,
   ) {}
 
   /** The identity that Temporal shows. The default one gains the id of the store when the worker is ready. */
@@ -230,9 +229,7 @@ export class CadreWorker {
     const checked = storeGate.check();
     const bundled = roles.includes('workflows') ? await bundles(options.workflowsPath, extensions) : {};
     const serve = roles.includes('agents') ? servedPools(options.agents, options.serve) : [];
-    const deaths = new DeathWatch([address, namespace, cadre].join('/'), (lost, signal) =>
-      endLostAttempts(client, lost, signal),
-    );
+    const deaths = new DeathWatches(client, artifacts, { address, namespace, cadre });
     const servers: Server[] = serverOptions(
       { ...settled, ...bundled },
       serve,
@@ -252,7 +249,12 @@ export class CadreWorker {
       start.isReady = true;
       start.onReady?.();
     };
+    const runsModelAgents = roles.includes('agents') && options.agents.some(recordsAllWork);
+    // The work of a test ends with its process.
+    const isTest = options.ledger instanceof MemoryLedger;
+    const watchesDeaths = options.lifetime === undefined && runsModelAgents && !isTest;
     const makeParts = async (): Promise<WorkerPart[]> => {
+      if (watchesDeaths) deaths.openRemote();
       const identity = identify();
       const [leading, serving] = await Promise.all([
         roles.includes('leader') ? leaderMembers(settled, identity) : [],
@@ -279,9 +281,6 @@ export class CadreWorker {
       ];
     };
     await checked;
-    const runsModelAgents = roles.includes('agents') && options.agents.some(recordsAllWork);
-    // The work of a test ends with its process.
-    const isTest = options.ledger instanceof MemoryLedger;
     const admit = async (): Promise<void> => {
       await buckets.finish(stopping.signal);
       if (!usesRecord) return;
@@ -296,11 +295,11 @@ export class CadreWorker {
       const hasStore = storeGate.isOpen && buckets.hasPassed;
       const mayPoll = hasStore && (!usesRecord || (await admission.request()).length === 0);
       // Temporal prepares the retries of a dead worker's attempts while the workflow thread starts.
-      if (options.lifetime === undefined && runsModelAgents && !isTest) await deaths.open();
+      if (watchesDeaths) await deaths.openLocal();
       return mayPoll ? makeParts() : [new WaitingParts(storeGate, admit, makeParts)];
     };
     const parts = await startParts().catch(async (error: unknown) => {
-      deaths.close();
+      await deaths.close();
       await telemetry.close();
       throw error;
     });
@@ -342,8 +341,8 @@ export class CadreWorker {
       this.shutdown();
       await Promise.allSettled(running);
       stopContaining();
-      this.deaths.close();
       const closing = Promise.all([
+        this.deaths.close(),
         this.breakers.settled(),
         this.throttles.close(),
         this.budgets.close(this.timeLeft()),

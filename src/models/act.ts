@@ -144,7 +144,7 @@ export async function act<Input, Output>(
   const { mayWrite } = warningSource;
   const { attempt, transcript } = conversation;
   if (mayHaveUnrecordedEffects(conversation, 'agent' in definition ? definition.agent : undefined))
-    attempt.step?.attempt.note?.beginEffect();
+    await attempt.step?.attempt.note?.beginEffect();
   // Other code may call this function in its own step. It must not get an empty text, or leave a history.
   const isOwnStep = attempt.step?.agent === definition.name;
   const mayBeSilent = isOwnStep && attempt.isReadByModel === true && definition.output === undefined;

@@ -1,4 +1,5 @@
 // Checks when an attempt has the note that lets another worker end it.
+import { setTimeout as delay } from 'node:timers/promises';
 import { Context, type Info } from '@temporalio/activity';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
@@ -15,6 +16,7 @@ import type { ToolContext } from '../../src/models/tools/tool-types';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
 import { MemoryLedger } from '../../src/storage/ledger/memory-ledger';
 import { agent } from '../support/agents';
+import { until } from '../support/cli';
 import { TemporaryFolder } from '../support/temporary-folder';
 
 const ENVELOPE: Envelope = { root: 'task/run', step: 'a', kind: 'act', term: 1, version: 1 };
@@ -113,6 +115,27 @@ test.each([
 
 test('a write does not begin if the note cannot be removed', async () => {
   await expect(runAttempt(makeClerk('write'), { addNote: () => timeOut })).rejects.toThrow('timed out');
+  expect(seen).toEqual(['model: 0 noted']);
+});
+
+test.each([
+  ['a write', () => makeClerk('write')],
+  ['`once`', () => makeClerk('read', ({ once }) => once('pay', () => look('tool')))],
+])('%s waits for a slow removal of the note', async (_name, make) => {
+  const addNote = () => {
+    noted += 1;
+    return () => delay(100).then(() => void (noted -= 1));
+  };
+  await runAttempt(make(), { addNote });
+  expect(seen).toEqual(['model: 1 noted', 'tool: 0 noted', 'model: 1 noted']);
+  await until(() => noted === 0);
+});
+
+test('a hook waits for a slow removal of the note', async () => {
+  noted = 1;
+  const hooked = new ToolLoopAgent({ model: makeModel(), onFinish: () => undefined });
+  const remove = () => delay(500).then(() => void (noted = 0));
+  await runAttempt(modelAgent({ ...NAMED, agent: hooked }), { addNote: () => remove });
   expect(seen).toEqual(['model: 0 noted']);
 });
 

@@ -8,9 +8,14 @@ import type { AnyAgent } from '../define-agent';
 import { hasWorkspace, recordsAllWork } from '../definition/model-agent-mark';
 import type { AttemptAddress, AttemptScope } from './scope';
 
+/** Removes a note. Fails if another worker may still use it. With `inBackground`, the removal may happen later. */
+export type NoteRemover = (options?: { readonly inBackground?: boolean }) => Promise<void> | void;
+
 export interface NoteStore {
-  /** Returns a function that removes the note or throws. Returns undefined if the note was not stored. */
-  addNote(address: AttemptAddress): (() => void) | undefined;
+  /** Returns undefined if the note was not stored. See {@link AttemptNote.onCutOff}. */
+  addNote(address: AttemptAddress, onCutOff?: (isCutOff: boolean) => void): NoteRemover | undefined;
+  /** Reports the start of an attempt, with or without a note. */
+  keepWatching?(): void;
 }
 
 interface NotedWork {
@@ -28,6 +33,7 @@ export function openAttemptNote(
   store: NoteStore | undefined,
 ): AttemptNote | undefined {
   if (store === undefined || address === undefined) return undefined;
+  store.keepWatching?.();
   if (envelope.kind !== 'act' || start.ballot !== undefined) return undefined;
   // Other code may write at any time, and the commands of a workspace can outlive their worker.
   if (!recordsAllWork(agent) || hasWorkspace(agent)) return undefined;
@@ -40,31 +46,34 @@ export function openAttemptNote(
 }
 
 export class AttemptNote {
+  /** Called when this worker may be taken for dead although it lives, and again when that has ended. */
+  onCutOff: ((isCutOff: boolean) => void) | undefined;
   private openEffects = 0;
-  private remove: (() => void) | undefined;
+  private remove: NoteRemover | undefined;
+  /** All open effects wait for the same removal. */
+  private removal: Promise<void> | undefined;
 
   constructor(
     private readonly store: NoteStore,
     private readonly address: AttemptAddress,
   ) {
-    this.remove = store.addNote(address);
+    this.add();
   }
 
-  /** Withdraws the note. If this throws, the effect must not begin. */
-  beginEffect(): void {
+  /** Withdraws the note. The effect may begin only when this has resolved. */
+  beginEffect(): Promise<void> {
     this.openEffects += 1;
-    this.remove?.();
-    this.remove = undefined;
+    return (this.removal ??= Promise.try(() => this.remove?.()));
   }
 
   /** Call it only when the effect has succeeded and is recorded. After an error, its request may still be open. */
   endEffect(): void {
     this.openEffects -= 1;
-    if (this.openEffects === 0) this.remove = this.store.addNote(this.address);
+    if (this.openEffects === 0) this.add();
   }
 
   async runEffect<Result>(effect: () => Promise<Result>): Promise<Result> {
-    this.beginEffect();
+    await this.beginEffect();
     const result = await effect();
     this.endEffect();
     return result;
@@ -72,10 +81,14 @@ export class AttemptNote {
 
   /** Withdraws the note permanently. Never throws. */
   close(): void {
-    try {
-      this.beginEffect();
-    } catch {
-      // Temporal refuses the token of an attempt that has ended.
-    }
+    this.openEffects += 1;
+    if (this.removal !== undefined) return;
+    // If the note stays, Temporal refuses its token, because the attempt has ended.
+    Promise.try(() => this.remove?.({ inBackground: true })).catch(() => undefined);
+  }
+
+  private add(): void {
+    this.removal = undefined;
+    this.remove = this.store.addNote(this.address, (isCutOff) => this.onCutOff?.(isCutOff));
   }
 }

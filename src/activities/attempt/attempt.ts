@@ -52,6 +52,7 @@ export class Attempt {
       stores.storeRetries,
     ));
     const heartbeat = startHeartbeat(scope, start, number);
+    if (worker.note) worker.note.onCutOff = (isCutOff) => heartbeat.reportCutOff(isCutOff);
     this.basis = {
       start,
       stores,

@@ -56,12 +56,16 @@ export class CallGate {
     };
   }
 
-  /** Resolves when a write may begin. Rejects with the reason of the attempt's signal. */
-  async confirmWrite(): Promise<void> {
+  /**
+   * Resolves when a write may begin. Rejects with the reason of the attempt's signal, or with the error of `prepare`.
+   * That runs before the heartbeat, because the attempt may time out during it.
+   */
+  async confirmWrite(prepare?: () => Promise<void> | undefined): Promise<void> {
     const { signal, onWait, hasFailed, holdWrite } = this.options;
     holdWrite?.();
     const timer = setInterval(onWait, WAIT_INTERVAL);
-    const confirmation = orAborted(this.waitForConfirmation(), signal);
+    const confirm = (): Promise<void> => this.waitForConfirmation();
+    const confirmation = orAborted(prepare?.()?.then(confirm) ?? confirm(), signal);
     this.confirming.add(confirmation);
     try {
       await confirmation;

@@ -37,6 +37,8 @@ interface HeartbeatDetails {
   readonly recorded?: Recorded;
   /** Present while a call waits for its budget. A chat shows that. */
   readonly waitsForBudget?: true;
+  /** Present while the worker lacks its lock in the database. Other workers then do not take it for dead. */
+  readonly isCutOff?: true;
   /** Last recorded call, and the usage of all known calls so far. */
   readonly lastCall?: { readonly call: string; readonly usage: readonly ModelUsage[] };
 }
@@ -168,6 +170,16 @@ export class Heartbeat {
     const { waitsForBudget: _ended, ...rest } = this.details;
     this.details = rest;
     this.send();
+  }
+
+  /** Reports at once whether the worker lacks its lock. The SDK would delay a regular heartbeat. */
+  reportCutOff(isCutOff: boolean): void {
+    if (this.isStopped) return;
+    const { isCutOff: _before, ...rest } = this.details;
+    this.details = isCutOff ? { ...rest, isCutOff } : rest;
+    // This replaces a delayed heartbeat with the earlier details.
+    this.send();
+    this.scope.confirmHeartbeat?.(this.details).catch(() => undefined);
   }
 
   stop(): void {

@@ -367,8 +367,7 @@ export class AttemptCalls implements RecordedCalls {
     try {
       if (writes || call.runsAsStep) await call.ready;
       if (writes) {
-        await gate?.confirmWrite();
-        note?.beginEffect();
+        await gate?.confirmWrite(() => note?.beginEffect());
         onWrite?.(entry.call);
       } else await gate?.waitForWrites();
       signal.throwIfAborted();

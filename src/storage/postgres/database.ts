@@ -1,8 +1,8 @@
 /**
  * The connections of a process to one PostgreSQL database. All stores with the same address share them.
  *
- * 1. Nothing depends on a session: no named statement, no `SET`, no lock beyond a transaction. So a pooler may give each
- *    transaction another connection.
+ * 1. Nothing in the pool depends on a session: no named statement, no `SET`, no lock beyond a transaction. So a pooler may
+ *    give each transaction another connection.
  * 2. Idle connections do not keep the process alive. They close soon, unless a long-lived worker runs.
  * 3. All work must be safe to repeat. A connection may break after its commit, and the work then runs again.
  * 4. A process that has seen the tables never creates them again. Empty tables would be in the way of a restore.

@@ -1,5 +1,6 @@
 import type { Client } from 'pg';
 import type { Database } from '../postgres/database';
+import { isPooled } from '../postgres/is-pooled';
 
 /** Time in ms without a new connection after one has failed. */
 const RETRY_INTERVAL = 5000;
@@ -59,9 +60,8 @@ export class PostgresListener {
     await client.connect();
     // The poller's timer keeps the process alive while a reader waits. The driver's types lack this method.
     (client as Client & { unref?: () => void }).unref?.();
-    const { rows } = await client.query<{ id: number }>('SELECT pg_backend_pid() AS id');
-    // A pooler announces an invented process id. `LISTEN` would stay active on a connection that other clients get.
-    if (rows[0]?.id !== Reflect.get(client, 'processID')) this.drop(client, Infinity);
+    // `LISTEN` would stay active on a connection that other clients get.
+    if (await isPooled(client)) this.drop(client, Infinity);
   }
 
   private drop(client: Client, pause: number): void {

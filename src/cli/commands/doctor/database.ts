@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { isPostgresAddress, parsePostgresAddress } from '../../../storage/postgres/address';
 import type { Database } from '../../../storage/postgres/database';
+import { isPooled } from '../../../storage/postgres/is-pooled';
 import { Objects } from '../../../storage/postgres/objects';
 import { type Finding, ok } from './finding';
 
@@ -54,4 +55,22 @@ export async function checkDatabase(check: 'artifacts' | 'ledger', database: Dat
     message: `${location} has fsync off: a power failure may lose recorded calls`,
     fix,
   };
+}
+
+/** Reports whether workers can hold the lock that proves their death to other machines. */
+export async function checkRecovery(database: Database): Promise<Finding> {
+  const client = database.makeClient();
+  try {
+    await client.connect();
+    if (!(await isPooled(client)))
+      return ok('recovery', "other machines can continue a killed worker's model steps before their timeout");
+    return {
+      check: 'recovery',
+      kind: 'warning',
+      message: `${database.location} is behind a pooler: on other machines, a killed worker's steps wait for their heartbeat timeout`,
+      fix: 'Give long-lived workers the direct address in CADRE_ARTIFACTS. Keep the pooled one for clients and functions.',
+    };
+  } finally {
+    await client.end();
+  }
 }

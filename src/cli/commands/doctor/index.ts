@@ -6,9 +6,10 @@ import { EXIT } from '../../../cli-kit/exit';
 import { encryptArtifacts } from '../../../storage/encryption/encrypt-artifacts';
 import { openKeyring } from '../../../storage/encryption/keyring';
 import { openArtifacts } from '../../../storage/open-artifacts';
+import { isPostgresStore } from '../../../storage/postgres/postgres-artifact-store';
 import { type Output, table } from '../../../cli-kit/output';
 import { configOf, locateServer, namesTeam } from '../../../cli-kit/session';
-import { checkAddresses } from './database';
+import { checkAddresses, checkRecovery } from './database';
 import { checkEncryption } from './encryption';
 import { type Finding, attempt, ok } from './finding';
 import { checkBundle, checkNode, checkTemporalSdk } from './installation';
@@ -43,6 +44,11 @@ async function doctor(flags: CommonFlags, output: Output): Promise<number> {
   for (const finding of checkAddresses()) add(finding);
   await attempt('artifacts', add, async () => add(await checkArtifacts()));
   await attempt('ledger', add, async () => add(await checkLedger()));
+  await attempt('recovery', add, async () => {
+    if (findings.some(({ check, kind }) => check === 'artifacts' && kind === 'failed')) return;
+    const store = openArtifacts();
+    if (isPostgresStore(store)) add(await checkRecovery(store.database));
+  });
   if (process.env['CADRE_STREAMS']) await attempt('streams', add, async () => add(await checkStreams()));
   const config = await attempt('configuration', add, async () => {
     const loaded = await configOf(flags);
