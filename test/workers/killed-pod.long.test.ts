@@ -14,7 +14,7 @@ import { TwoMachines } from './two-machines';
   test('a restart of the database during a stall of 10 s repeats no call, also with a new worker', async () => {
     const owner = await stage.startWorker();
     const task = await stage.order('think-then-book');
-    await stage.waitForNote('think-then-book 0');
+    await stage.waitForNote('think-then-book 1');
     await stage.startWorker();
     owner.kill('SIGSTOP');
     await stage.postgres.restart();
@@ -24,14 +24,14 @@ import { TwoMachines } from './two-machines';
     expect(await stage.readAttempt('think-then-book')).toBe(1);
     stage.release();
     expect(await task.result()).toBe('Done.');
-    expect(stage.calls).toEqual(['think-then-book 0', 'think-then-book 1']);
+    expect(stage.calls).toEqual(['think-then-book 1', 'think-then-book 2']);
     expect(stage.bookings).toEqual(['done']);
   }, 300_000);
 
   test('a later worker continues a killed step, and leaves the database after two idle minutes', async () => {
     const owner = await stage.startWorker();
     const task = await stage.order('think-then-book');
-    await stage.waitForNote('think-then-book 0');
+    await stage.waitForNote('think-then-book 1');
     owner.kill('SIGKILL');
     await stage.startWorker();
     expect(await task.result()).toBe('Done.');

@@ -16,7 +16,7 @@ import { TwoMachines } from './two-machines';
     await until(() => stage.bookings.length === 1);
     const task = await stage.order('book-then-think');
     await until(() => stage.bookings.length === 2);
-    await stage.waitForNote('book-then-think 1');
+    await stage.waitForNote('book-then-think 2');
     const other = await stage.startWorker();
     const calls = [...stage.calls];
     for (const { content } of await stage.listRows()) expect(String(content)).not.toContain('token');
@@ -28,7 +28,7 @@ import { TwoMachines } from './two-machines';
 
     owner.kill('SIGKILL');
     expect(await task.result()).toBe('Done.');
-    expect(stage.calls).toEqual([...calls, 'book-then-think 1']);
+    expect(stage.calls).toEqual([...calls, 'book-then-think 2']);
     expect(stage.bookings).toEqual(['done', 'open']);
     expect(await stage.readAttempt('keep-booking')).toBe(1);
 
@@ -44,7 +44,7 @@ import { TwoMachines } from './two-machines';
       Object.assign(new URL(stage.address), { username: 'owner', password: 'first' }).href,
     );
     const task = await stage.order('think-then-book');
-    await stage.waitForNote('think-then-book 0');
+    await stage.waitForNote('think-then-book 1');
     await stage.startWorker();
 
     await sql("ALTER ROLE owner PASSWORD 'second'");
@@ -56,7 +56,7 @@ import { TwoMachines } from './two-machines';
     await sql("ALTER ROLE owner PASSWORD 'first'");
     stage.release();
     expect(await task.result()).toBe('Done.');
-    expect(stage.calls).toEqual(['think-then-book 0', 'think-then-book 1']);
+    expect(stage.calls).toEqual(['think-then-book 1', 'think-then-book 2']);
     expect(stage.bookings).toEqual(['done']);
   });
 });

@@ -23,7 +23,7 @@ const book = {
 };
 const clerk = modelAgent({
   name: 'clerk', description: 'Books', model: 'compatible/scripted', instructions: 'Book.', tools: { book },
-  policy: { timeout: '20 minutes', heartbeatTimeout: '10 minutes' },
+  policy: { startToClose: '20 minutes', heartbeatTimeout: '10 minutes' },
 });
 const order = defineTask({ name: 'order', description: 'Orders', input: z.string(), run: (text, { call }) => call(clerk, text) });
 module.exports = defineTeam({ agents: [clerk], tasks: [order] });
@@ -33,7 +33,7 @@ module.exports = defineTeam({ agents: [clerk], tasks: [order] });
 type Order = 'book-then-think' | 'think-then-book' | 'keep-booking';
 
 export class TwoMachines {
-  /** The model calls, as the order and the number of earlier answers. */
+  /** The model calls, as the order and the number of the answer. */
   readonly calls: string[] = [];
   private readonly released = Promise.withResolvers<void>();
   private readonly keys = `one:${randomBytes(32).toString('base64')}`;
@@ -56,9 +56,9 @@ export class TwoMachines {
       const call = `${order} ${turn}`;
       const isFirst = !stage.calls.includes(call);
       stage.calls.push(call);
-      if (isFirst && ['book-then-think 1', 'think-then-book 0'].includes(call)) await stage.released.promise;
+      if (isFirst && ['book-then-think 2', 'think-then-book 1'].includes(call)) await stage.released.promise;
       const toolCalls = [{ name: 'book', input: { hangs: order === 'keep-booking' } }];
-      return turn === 0 ? { kind: 'answer', toolCalls } : 'Done.';
+      return turn === 1 ? { kind: 'answer', toolCalls } : 'Done.';
     });
     const artifacts = openArtifacts({ CADRE_ARTIFACTS: stage.address });
     const { temporal } = await cli.client();
