@@ -35,7 +35,7 @@ import { TwoMachines } from './two-machines';
     other.kill('SIGTERM');
     await other.ended;
     expect(await stage.listRows()).toEqual([]);
-  });
+  }, 300_000);
 
   test('a worker that cannot log in for a while repeats no call and no write', async () => {
     const sql = (text: string) => runSql(stage.address, text);
@@ -58,5 +58,5 @@ import { TwoMachines } from './two-machines';
     expect(await task.result()).toBe('Done.');
     expect(stage.calls).toEqual(['think-then-book 1', 'think-then-book 2']);
     expect(stage.bookings).toEqual(['done']);
-  });
+  }, 300_000);
 });

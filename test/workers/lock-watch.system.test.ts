@@ -28,7 +28,7 @@ const QUIET = 600;
     await openDatabase(address).health.probe();
   });
   afterEach(async () => {
-    for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+    for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
   });
 
   const openDatabase = (at: string) => new Database(parsePostgresAddress('ADDRESS', at));
@@ -185,6 +185,7 @@ const QUIET = 600;
     await hasNotes(1);
     await remove?.({ inBackground: true });
     await hasNotes(0);
+    expect(await listRows()).toHaveLength(1);
     await watch.close();
     await hasRows(0);
   });
@@ -220,7 +221,7 @@ const QUIET = 600;
   test('a worker behind a pooler stores no note, and `cadre doctor` says so', async () => {
     const at = await server.startPgBouncer(address);
     const { watch } = openWatch({ at });
-    await until(() => watch.addNote(ADDRESS) === undefined, 10_000);
+    await until(() => watch.addNote(ADDRESS) === undefined);
     expect(await listRows()).toEqual([]);
     expect(await checkRecovery(openDatabase(at))).toMatchObject({ kind: 'warning' });
     expect(await checkRecovery(openDatabase(address))).toMatchObject({ kind: 'ok' });

@@ -30,7 +30,7 @@ export class DatabaseNotes {
   private row: string | undefined;
   private session: LockSession | undefined;
   private lastChange: Promise<unknown> = Promise.resolve();
-  private timer: NodeJS.Timeout | undefined;
+  private isWriteDue = false;
   private writtenAt = -Infinity;
 
   constructor(
@@ -94,9 +94,11 @@ export class DatabaseNotes {
   }
 
   private writeSoon(): void {
+    if (this.isWriteDue) return;
+    this.isWriteDue = true;
     const wait = Math.max(0, this.writtenAt + WRITE_INTERVAL - performance.now());
-    this.timer ??= setTimeout(() => {
-      this.timer = undefined;
+    setTimeout(() => {
+      this.isWriteDue = false;
       void this.enqueue(() => this.write());
     }, wait).unref();
   }
