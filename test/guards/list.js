@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'single calls read their instructions from the cache',
+    file: 'src/models/providers/prompt-caching.ts',
+    text: 'if (!isContinued && !format.isRequested && !areRepeated(shared, reuse)) return request;',
+    replacement: 'if (!isContinued) return given;',
+    test: {
+      file: 'test/models/providers/shared-prefixes.system.test.ts',
+      title: 'single calls of the agent %s cache only the instructions',
+    },
+  },
+  {
     title: "a cancelled step does not block its worker's budget",
     file: 'src/workers/extensions/extend-connection.ts',
     text: 'isolateSignals(connection)',
@@ -2169,10 +2179,104 @@ const EFFECTS = [
     },
   },
   {
+    title: 'dead worker: a write waits for the commit that removes its note',
+    file: 'src/workers/deaths/database-notes.ts',
+    text: 'await this.enqueue(() => this.withdraw(note));',
+    replacement: 'void this.enqueue(() => this.withdraw(note)).catch(() => undefined);',
+    test: {
+      file: 'test/workers/lock-watch.system.test.ts',
+      title: 'a removal resolves only after its commit',
+    },
+  },
+  {
+    title: 'dead worker: no write begins after a watcher has taken its note',
+    file: 'src/workers/deaths/database-notes.ts',
+    text: 'note.isTaken = isTaken;',
+    replacement: 'note.isTaken = false && isTaken;',
+    test: {
+      file: 'test/workers/lock-watch.system.test.ts',
+      title: 'the removal of a note that a watcher has taken rejects',
+    },
+  },
+  {
+    title: 'dead worker: the notes in the database are encrypted',
+    file: 'src/workers/deaths/database-notes.ts',
+    text: 'this.keyring?.seal(content, recordContext(path)) ?? content',
+    replacement: 'path ? content : content',
+    test: {
+      file: 'test/workers/lock-watch.system.test.ts',
+      title: 'the notes of a team with a key are encrypted',
+    },
+  },
+  {
+    title: 'dead worker: a watcher with a broken connection waits',
+    file: 'src/workers/deaths/lock-watch.ts',
+    text: 'this.failures > 0',
+    replacement: 'this.failures < 0',
+    test: {
+      file: 'test/workers/lock-watch.system.test.ts',
+      title: 'a watcher whose connection has broken takes no worker for dead',
+    },
+  },
+  {
+    title: 'dead worker: a note from before a restart or failover proves nothing',
+    file: 'src/workers/deaths/lock-session.ts',
+    text: 'starts_with(path, $4)',
+    replacement: '(starts_with(path, $4) OR true)',
+    test: {
+      file: 'test/workers/lock-watch.system.test.ts',
+      title: 'a note from before a restart proves nothing to a new watcher, which deletes it later',
+    },
+  },
+  {
+    title: 'dead worker: an idle session keeps its lock',
+    file: 'src/workers/deaths/lock-session.ts',
+    text: "('idle_session_timeout', '0'), ",
+    replacement: '',
+    test: {
+      file: 'test/workers/lock-watch.system.test.ts',
+      title: 'a silent worker keeps its lock, also with `idle_session_timeout`',
+    },
+  },
+  {
+    title: 'dead worker: a pooler gets no lock',
+    file: 'src/workers/deaths/lock-session.ts',
+    text: 'if (await isPooled(client)) return false;',
+    replacement: 'await isPooled(client);',
+    test: {
+      file: 'test/workers/lock-watch.system.test.ts',
+      title: 'a worker behind a pooler stores no note, and `cadre doctor` says so',
+    },
+  },
+  {
+    title: 'dead worker: a worker that cannot log in keeps its calls',
+    file: 'src/workers/deaths/death-watches.ts',
+    text: 'mayBeCutOff: true',
+    replacement: 'mayBeCutOff: false',
+    test: {
+      file: 'test/workers/killed-pod.system.test.ts',
+      title: 'a worker that cannot log in for a while repeats no call and no write',
+    },
+  },
+  {
+    title: 'dead worker: `once` waits for the removal of its note',
+    file: 'src/activities/attempt/attempt-note.ts',
+    text: 'await this.beginEffect();',
+    replacement: 'void this.beginEffect();',
+    test: { file: 'test/activities/attempt-note.test.ts', title: '%s waits for a slow removal of the note' },
+  },
+  {
+    title: 'dead worker: a write tool waits for the removal of its note',
+    file: 'src/activities/attempt/call-gate.ts',
+    text: 'prepare?.()?.then(confirm) ?? confirm()',
+    replacement: '(void prepare?.()?.catch(() => undefined), confirm())',
+    test: { file: 'test/activities/attempt-note.test.ts', title: '%s waits for a slow removal of the note' },
+  },
+  {
     title: 'dead worker: an open write keeps its timeout',
     file: 'src/activities/calls/recorded-calls.ts',
-    text: 'note?.beginEffect();',
-    replacement: 'void note;',
+    text: '() => note?.beginEffect()',
+    replacement: '() => void note',
     test: {
       file: 'test/activities/attempt-note.test.ts',
       title: 'an attempt has no note during %s',
@@ -2321,8 +2425,8 @@ const EFFECTS = [
   {
     title: 'the gate confirms a write tool',
     file: 'src/activities/calls/recorded-calls.ts',
-    text: 'await gate?.confirmWrite();',
-    replacement: '',
+    text: 'await gate?.confirmWrite(() => note?.beginEffect());',
+    replacement: 'await note?.beginEffect();',
     test: {
       file: 'test/client/deployment/call-gate.system.test.ts',
       title: 'keeps a write tool from beginning, and the journal shows no write',
