@@ -7,10 +7,11 @@ import { ToolLoopAgent, type ToolSet } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { z } from 'zod';
 import { agentActivity } from '../../src/activities/agent-activity';
-import { type NoteStore, openAttemptNote } from '../../src/activities/attempt/attempt-note';
+import { type NoteStore, NoteTaken, openAttemptNote } from '../../src/activities/attempt/attempt-note';
 import type { AnyAgent } from '../../src/activities/define-agent';
 import { Work } from '../../src/activities/local-run/work';
 import type { Envelope } from '../../src/core/attempt/envelope';
+import { CadreError } from '../../src/core/errors/failures';
 import { modelAgent } from '../../src/models/model-agent';
 import type { ToolContext } from '../../src/models/tools/tool-types';
 import { FileArtifactStore } from '../../src/storage/artifact-store';
@@ -80,7 +81,11 @@ function makeEnvironment(info: Partial<Info> = {}) {
 
 async function runAttempt(of: AnyAgent, notes = store, info: Partial<Info> = {}): Promise<void> {
   const stores = { artifacts: new FileArtifactStore(folder.path), ledger: new MemoryLedger() };
-  await makeEnvironment(info).run(agentActivity(of, { ...stores, notes }), ENVELOPE, REQUEST);
+  await makeEnvironment(info).run(
+    agentActivity(of, { ...stores, notes, waitsForStores: true }),
+    ENVELOPE,
+    REQUEST,
+  );
 }
 
 function timeOut(): never {
@@ -130,6 +135,40 @@ test.each([
   expect(seen).toEqual(['model: 1 noted', 'tool: 0 noted', 'model: 1 noted']);
   await until(() => noted === 0);
 });
+
+const WRITERS = [
+  ['a write', () => makeClerk('write')],
+  [
+    'a `once` whose tool catches errors',
+    () => makeClerk('read', ({ once }) => once('pay', () => look('tool')).catch(() => 'Payment failed')),
+  ],
+] as const;
+
+test.each(WRITERS)('%s waits for a store that is down during the removal', async (_name, make) => {
+  let failures = 2;
+  const addNote = () => {
+    noted += 1;
+    return () => {
+      failures -= 1;
+      if (failures >= 0) throw new CadreError('ArtifactsUnavailable', 'The database is starting up');
+      noted -= 1;
+    };
+  };
+  await runAttempt(make(), { addNote });
+  expect(seen).toEqual(['model: 1 noted', 'tool: 0 noted', 'model: 1 noted']);
+});
+
+test.each(WRITERS)(
+  '%s runs in the next attempt if another worker has taken the note',
+  async (_name, make) => {
+    const booker = make();
+    const refuse = () => Promise.reject(new NoteTaken());
+    await expect(runAttempt(booker, { addNote: () => refuse })).rejects.toMatchObject({ type: 'HandedBack' });
+    expect(seen).toEqual(['model: 0 noted']);
+    await runAttempt(booker, store, { attempt: 2 });
+    expect(seen).toEqual(['model: 0 noted', 'tool: 0 noted', 'model: 0 noted']);
+  },
+);
 
 test('a hook waits for a slow removal of the note', async () => {
   noted = 1;

@@ -1,6 +1,7 @@
 // Watches with short times on a real PostgreSQL. A cut proxy closes a connection as a kill does.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { NoteTaken } from '../../src/activities/attempt/attempt-note';
 import { checkRecovery } from '../../src/cli/commands/doctor/database';
 import { openKeyring } from '../../src/storage/encryption/keyring';
 import { parsePostgresAddress } from '../../src/storage/postgres/address';
@@ -129,7 +130,7 @@ const QUIET = 600;
     proxy.set('cut');
     await until(() => lost.length > 0);
     proxy.set('pass');
-    await expect(remove()).rejects.toMatchObject({ type: 'ArtifactsUnavailable' });
+    await expect(remove()).rejects.toThrow(NoteTaken);
   });
 
   test('a role without the right to create tables removes a note through the pool if it gets no session', async () => {

@@ -11,6 +11,13 @@ import type { AttemptAddress, AttemptScope } from './scope';
 /** Removes a note. Fails if another worker may still use it. With `inBackground`, the removal may happen later. */
 export type NoteRemover = (options?: { readonly inBackground?: boolean }) => Promise<void> | void;
 
+/** The error of a removal that came too late: another worker may end the attempt at any moment. */
+export class NoteTaken extends Error {
+  constructor() {
+    super('The write did not begin, because this worker had lost its lock in the database');
+  }
+}
+
 export interface NoteStore {
   /** Returns undefined if the note was not stored. See {@link AttemptNote.onCutOff}. */
   addNote(address: AttemptAddress, onCutOff?: (isCutOff: boolean) => void): NoteRemover | undefined;
@@ -48,6 +55,9 @@ export function openAttemptNote(
 export class AttemptNote {
   /** Called when this worker may be taken for dead although it lives, and again when that has ended. */
   onCutOff: ((isCutOff: boolean) => void) | undefined;
+  /** Runs each removal that an effect waits for. It may repeat `remove`. */
+  runRemoval = (remove: () => Promise<void>): Promise<void> => remove();
+  private refusal: { readonly error: unknown } | undefined;
   private openEffects = 0;
   private remove: NoteRemover | undefined;
   /** All open effects wait for the same removal. */
@@ -63,7 +73,12 @@ export class AttemptNote {
   /** Withdraws the note. The effect may begin only when this has resolved. */
   beginEffect(): Promise<void> {
     this.openEffects += 1;
-    return (this.removal ??= Promise.try(() => this.remove?.()));
+    return (this.removal ??= this.withdraw());
+  }
+
+  /** Throws if an effect could not begin. A tool may have caught that error, so its result must not be recorded. */
+  throwIfRefused(): void {
+    if (this.refusal !== undefined) throw this.refusal.error;
   }
 
   /** Call it only when the effect has succeeded and is recorded. After an error, its request may still be open. */
@@ -85,6 +100,15 @@ export class AttemptNote {
     if (this.removal !== undefined) return;
     // If the note stays, Temporal refuses its token, because the attempt has ended.
     Promise.try(() => this.remove?.({ inBackground: true })).catch(() => undefined);
+  }
+
+  private async withdraw(): Promise<void> {
+    try {
+      await this.runRemoval(async () => this.remove?.());
+    } catch (error) {
+      this.refusal = { error };
+      throw error;
+    }
   }
 
   private add(): void {

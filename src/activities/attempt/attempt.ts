@@ -21,7 +21,7 @@ import { AttemptClock } from './attempt-clock';
 import { makeAttemptContext } from './attempt-context';
 import { AttemptController } from './attempt-controller';
 import { toAttemptFailure } from './attempt-failure';
-import type { AttemptNote } from './attempt-note';
+import { type AttemptNote, NoteTaken } from './attempt-note';
 import type { AttemptOptions } from './attempt-options';
 import { AttemptRecords } from './attempt-records';
 import type { CallGate } from './call-gate';
@@ -52,7 +52,10 @@ export class Attempt {
       stores.storeRetries,
     ));
     const heartbeat = startHeartbeat(scope, start, number);
-    if (worker.note) worker.note.onCutOff = (isCutOff) => heartbeat.reportCutOff(isCutOff);
+    if (worker.note) {
+      worker.note.onCutOff = (isCutOff) => heartbeat.reportCutOff(isCutOff);
+      worker.note.runRemoval = (remove) => this.removeNote(remove);
+    }
     this.basis = {
       start,
       stores,
@@ -96,6 +99,18 @@ export class Attempt {
     heartbeat.stop();
     worker.note?.close();
     this.clock.stop();
+  }
+
+  /** Waits during an outage of the store. A failure ends the attempt, even if the agent catches it. */
+  private async removeNote(remove: () => Promise<void>): Promise<void> {
+    const { stores, controller } = this.basis;
+    try {
+      await (stores.storeRetries?.run('ArtifactsUnavailable', remove) ?? remove());
+    } catch (error) {
+      if (error instanceof NoteTaken) this.handBack.leaveWithoutNote(error.message);
+      controller.end(error);
+      throw error;
+    }
   }
 
   /** The failure that has ended the attempt, such as a question to a person. Undefined if there is none. */

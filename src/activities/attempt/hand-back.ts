@@ -57,6 +57,11 @@ export class HandBack {
     return this.leave(new CadreError('HandedBack', 'The next write waits for a late undo', { details }));
   }
 
+  /** Ends the attempt, because another worker has taken its note, and may end it during a write. */
+  leaveWithoutNote(reason: string): never {
+    return this.leave(new CadreError('HandedBack', reason, { details: this.keptWithResults() }));
+  }
+
   makeStopFailure(): CadreError {
     return new CadreError('HandedBack', 'The worker is stopping', { details: this.keptWithResults() });
   }

@@ -384,7 +384,9 @@ export class AttemptCalls implements RecordedCalls {
     const began = performance.now();
     try {
       const isFree = call.hasOwnLimit && !this.charges.hasBudget(entry);
-      return await call.run(isFree ? undefined : entry.reserves);
+      const result = await call.run(isFree ? undefined : entry.reserves);
+      if (call.kind === 'tool') this.options.note?.throwIfRefused();
+      return result;
     } catch (error) {
       if (this.isUnpaid(call, error)) {
         const writes = mayWrite(call, this.journal.findEntry(entry.call, entry.try) ?? entry);

@@ -6,9 +6,8 @@
  *    moment, so the removal of their notes rejects.
  * 3. Changes run one at a time, and each one writes all notes. Only a removal before an effect is not delayed.
  */
-import type { NoteRemover } from '../../activities/attempt/attempt-note';
+import { type NoteRemover, NoteTaken } from '../../activities/attempt/attempt-note';
 import type { AttemptAddress } from '../../activities/attempt/scope';
-import { CadreError } from '../../core/errors/failures';
 import { recordContext } from '../../storage/encryption/encrypt-artifacts';
 import { type Keyring, isSealed } from '../../storage/encryption/keyring';
 import type { Database, Query } from '../../storage/postgres/database';
@@ -50,11 +49,7 @@ export class DatabaseNotes {
       this.wanted.delete(note);
       if (inBackground) return this.writeSoon();
       if (this.stored.has(note)) await this.enqueue(() => this.withdraw(note));
-      if (!note.isTaken) return;
-      throw new CadreError(
-        'ArtifactsUnavailable',
-        `The write did not begin, because this worker lost its lock in ${this.database.location}, and another worker may retry its step`,
-      );
+      if (note.isTaken) throw new NoteTaken();
     };
   }
 
