@@ -4,6 +4,8 @@ export const SCHEMA_VERSION = 1;
 
 /** Path of the row in `actions` that exists until `cadre move-storage` has verified its copy. */
 export const UNFINISHED_MOVE = 'move/unfinished';
+/** The folder in `objects` in which each worker lists its running attempts. */
+export const NOTES_FOLDER = 'attempt-notes';
 
 /**
  * Returns the statements that make the tables in an existing schema.

@@ -11,9 +11,9 @@ import { randomBytes } from 'node:crypto';
 import type { Client } from 'pg';
 import { DURABLY, type Database, type Query } from '../../storage/postgres/database';
 import { isPooled } from '../../storage/postgres/is-pooled';
+import { NOTES_FOLDER } from '../../storage/postgres/schema';
 import { digest } from '../../util/digest';
 
-const FOLDER = 'attempt-notes';
 /** True if no session holds the lock in a row's path. Watchers share the lock, so they do not hide a death from each other. */
 const IS_FREE = "pg_try_advisory_xact_lock_shared(('x' || right(path, 16))::bit(64)::bigint)";
 /**
@@ -47,7 +47,7 @@ export class LockSession {
     team: string,
   ) {
     this.ended = this.ending.signal;
-    this.folder = `${FOLDER}/${digest(team, 16)}`;
+    this.folder = `${NOTES_FOLDER}/${digest(team, 16)}`;
     this.client = database.makeClient().on('error', () => this.close());
   }
 
@@ -71,8 +71,8 @@ export class LockSession {
     this.server = locked?.server ?? '';
     // A team that never runs again leaves its last rows. `CASE` keeps the check of the lock away from other paths.
     await this.query(
-      `WITH expired AS (DELETE FROM ${objects} WHERE path > '${FOLDER}/' AND path < '${FOLDER}0'
-         AND CASE WHEN path ~ '^${FOLDER}/.*-[0-9a-f]{16}$' AND written_at < now() - interval '1 day' THEN ${IS_FREE} END)
+      `WITH expired AS (DELETE FROM ${objects} WHERE path > '${NOTES_FOLDER}/' AND path < '${NOTES_FOLDER}0'
+         AND CASE WHEN path ~ '^${NOTES_FOLDER}/.*-[0-9a-f]{16}$' AND written_at < now() - interval '1 day' THEN ${IS_FREE} END)
        INSERT INTO ${objects} (path, bytes, content) VALUES ($1, 0, '')`,
       [this.path],
     );

@@ -123,6 +123,8 @@ test('a move refuses an address as an argument, an empty source and a used schem
   expectFailure(await cli.run(MOVE), 'MoveRefused', 'already has data, such as notes/other');
   const unused = `${database}?cadre_schema=second`;
   await cli.run(['doctor'], { CADRE_ARTIFACTS: unused });
+  // A killed worker leaves this row, even if it has never run a step.
+  await runSql(database, "INSERT INTO second.objects VALUES ('attempt-notes/team/worker', 0, now(), '')");
   expect(json(await cli.run(MOVE, { DATABASE_URL: unused }))).toMatchObject({ objects: 1 });
 });
 

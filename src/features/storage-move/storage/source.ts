@@ -6,6 +6,7 @@ import { FileLedger } from '../../../storage/ledger/file-ledger';
 import { type Environment, artifactsFolder, ledgerFile } from '../../../storage/folders';
 import { bucketOf } from '../../../storage/open-artifacts';
 import { isPostgresAddress } from '../../../storage/postgres/address';
+import { NOTES_FOLDER } from '../../../storage/postgres/schema';
 import { S3Bucket } from '../../../storage/s3/s3-bucket';
 import { STREAMS_FOLDER } from '../../../storage/streams/stream-store';
 import { actionPath, encodeAction } from '../../../storage/ledger/versioned-ledger';
@@ -17,8 +18,8 @@ const STORED_PATH = /^(_(?=[0-9a-f]{2}(\/|$)))?[a-z0-9][a-z0-9._-]*(\/[a-z0-9][a
 const ACTION_PATH = /(^|\/)effects\/[0-9a-f]{2}\/[0-9a-f]{62}\.json$/;
 const TEMPORARY_FILE = /\.[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.part$/;
 
-/** Folders of live output and of the probes of `cadre doctor`, which a move ignores on both sides. */
-export const IGNORED_FOLDERS = [STREAMS_FOLDER, 'doctor'];
+/** Folders of live output, of workers' notes and of the probes of `cadre doctor`, which a move ignores on both sides. */
+export const IGNORED_FOLDERS = [STREAMS_FOLDER, NOTES_FOLDER, 'doctor'];
 export const IGNORED_ACTION = actionPath('doctor');
 
 /** The artifact store and the ledger that a worker with the same variables uses. A move never changes their data. */
