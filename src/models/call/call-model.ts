@@ -397,7 +397,10 @@ function needsResults({ content }: Answer): boolean {
 function describeReuse({ fixedInstructions, settings, turn, remembered }: WithParts<unknown>): PromptReuse {
   // The settings of a side call have no instructions, and no turn continues it.
   if (settings.instructions === undefined) return {};
-  return { fixedInstructions, isChat: turn !== undefined || remembered?.isQuoted === false };
+  const isChat = turn !== undefined || remembered?.isQuoted === false;
+  // A hook may add other text to the instructions in each call.
+  const hasHook = settings.prepareCall !== undefined || settings.prepareStep !== undefined;
+  return hasHook ? { isChat } : { fixedInstructions, isChat };
 }
 
 async function openForConversation(

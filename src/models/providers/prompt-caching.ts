@@ -30,6 +30,8 @@ export interface PromptReuse {
 
 /** Models whose server has refused the cache fields, as some proxies do. */
 const refusing = new WeakSet<LanguageModelV3>();
+/** Matches refusals of the breakpoints in one request, by a server that accepts them in others. */
+const MISPLACED = /maximum of \d+ blocks|cannot be (?:set for|combined)|must not come after|same ttl/i;
 
 /** Wraps `ask`: adds breakpoints, unless the server of `model` refuses them. `name` is its `provider/model`. */
 export function withPromptCaching(model: LanguageModelV3, name: string, ask: Ask, reuse?: PromptReuse): Ask {
@@ -44,7 +46,7 @@ export function withPromptCaching(model: LanguageModelV3, name: string, ask: Ask
     } catch (error) {
       if (marked === request || !refusesCaching(error)) throw error;
       const answer = await ask(request);
-      refusing.add(model);
+      if (!MISPLACED.test(readErrorText(error))) refusing.add(model);
       return answer;
     }
   };
@@ -56,12 +58,13 @@ function addBreakpoints(given: Request, provider: string, name: string, reuse: P
   const isContinued = willBeContinued(given, reuse);
   const request = addOptions(format.request, isContinued ? format.continuedOptions : format.finalOptions);
   const { prompt, shared } = splitInstructions(request.prompt, reuse.hasMiddleware);
-  if (!isContinued && !format.isRequested && !areRepeated(shared, reuse)) return request;
+  const cached = isContinued || format.isRequested ? shared.length : countRepeated(shared, reuse);
+  if (!isContinued && cached === 0) return request;
   const ends = isContinued ? listConversationEnds(prompt) : [];
   const marked = prompt.map((message, index) => {
     if (message.role === 'assistant' || message.content === '') return message;
     // Of several system messages, the first is the most likely to stay the same.
-    if (message.role === 'system' && index < shared.length && (index === 0 || index === shared.length - 1))
+    if (message.role === 'system' && index < cached && (index === 0 || index === cached - 1))
       return addOptions(message, format.instructionOptions);
     return ends.includes(index) ? addOptions(message, format.messageOptions) : message;
   });
@@ -94,11 +97,21 @@ function listConversationEnds(prompt: LanguageModelV3Prompt): number[] {
 const sentInstructions = new Set<string>();
 const SENT_INSTRUCTIONS_KEPT = 10_000;
 
-/** Returns true for fixed instructions, and for computed ones from their second use. Those may differ in each call. */
-function areRepeated([first]: readonly string[], { fixedInstructions }: PromptReuse): boolean {
-  if (first === undefined) return false;
-  if (fixedInstructions !== undefined && first.startsWith(fixedInstructions)) return true;
-  const hash = digest(first);
+/**
+ * Counts the first messages of the instructions that are likely to be sent again: fixed ones, and computed ones from
+ * their second use. Those may differ in each call.
+ */
+function countRepeated(shared: readonly string[], { fixedInstructions }: PromptReuse): number {
+  const isFixed = fixedInstructions !== undefined && shared[0]?.startsWith(fixedInstructions) === true;
+  const repeated = shared.map(
+    (_text, index) => (index === 0 && isFixed) || noteSent(shared.slice(0, index + 1).join('\0')),
+  );
+  return repeated.lastIndexOf(true) + 1;
+}
+
+/** Returns true if this process has sent these instructions before. */
+function noteSent(instructions: string): boolean {
+  const hash = digest(instructions);
   if (sentInstructions.has(hash)) return true;
   if (sentInstructions.size >= SENT_INSTRUCTIONS_KEPT) sentInstructions.clear();
   sentInstructions.add(hash);

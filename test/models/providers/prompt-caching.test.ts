@@ -14,6 +14,8 @@ import { withoutVariableFields } from '../../../src/testing/cassette/supplied';
 import { withPromptCaching } from '../../../src/models/providers/prompt-caching';
 import { openModel } from '../../../src/models/providers/providers';
 import { countTokens } from '../../../src/models/call/price-call';
+import { loadPrices } from '../../../src/models/cost/prices';
+import { findCacheFormat } from '../../../src/models/providers/cache-breakpoints';
 import { billedUsage } from '../../../src/models/cost/billed-usage';
 import { type ObservedCall, observedCall } from '../observed-call';
 import { callScripted, modelOfFile } from '../scripted';
@@ -239,4 +241,53 @@ test.each([
   expect(countTokens(usage, { inputTokens: 0, outputTokens: 0, forAnHour: true }).cacheWrite1hTokens).toBe(
     tokens,
   );
+});
+
+test('every built-in model that gets breakpoints has a price for cache writes', () => {
+  const lacking = Object.entries(loadPrices({}).models).filter(
+    ([name, price]) =>
+      findCacheFormat({ prompt: [] }, 'gateway', name) !== undefined &&
+      [price, price.long ?? price].some(({ cacheWrite }) => cacheWrite === undefined),
+  );
+  expect(lacking.map(([name]) => name)).toEqual([]);
+});
+
+test.each([SONNET, 'openai/gpt-6-luna'])(
+  'single calls of %s do not write a system message that differs in each call',
+  async (name) => {
+    const rules = textOf(10);
+    const send = (): Promise<ObservedCall> => {
+      const prompt = conversation().slice(0, 2).toSpliced(0, 0, { role: 'system', content: rules });
+      return call({ prompt }, name);
+    };
+    await send();
+    const { usage } = await send();
+    const input = loadPrices({}).models[name]?.input ?? 0;
+    expect(usage?.microUsd).toBe(Math.ceil((usage?.inputTokens ?? 0) * input));
+  },
+);
+
+test('a refusal of the breakpoints in one request does not end the caching of others', async () => {
+  const name = 'anthropic/claude-opus-5-5';
+  const opened = await openModel(name);
+  const message = 'messages.0.content.1.text: cache_control cannot be set for empty text blocks';
+  model.calls.length = 0;
+  let requests = 0;
+  model.becomes(() => ((requests += 1) === 1 ? { kind: 'error', status: 400, message } : 'done'));
+  await observedCall(opened, name, { prompt: conversation() });
+  await observedCall(opened, name, { prompt: conversation() });
+  const marked = model.calls.map(({ request }) => JSON.stringify(request.body).includes('cache_control'));
+  expect(marked).toEqual([true, false, true]);
+});
+
+test('single calls do not write instructions that a hook changes in each call', async () => {
+  const instructions = textOf(10);
+  const agent = new ToolLoopAgent({
+    model: SONNET,
+    instructions,
+    prepareCall: (settings) => ({ ...settings, instructions: `${instructions}\n${textOf(2000)}` }),
+  });
+  const sorter = modelAgent({ name: 'sorter', description: 'Sorts', agent });
+  await callScripted(model, sorter, {}, () => 'done');
+  expect(lastBody()).not.toContain('cache_control');
 });
