@@ -15,7 +15,7 @@ const MONEY = [
   {
     title: 'single calls read their instructions from the cache',
     file: 'src/models/providers/prompt-caching.ts',
-    text: 'if (!isContinued && !format.isRequested && !areRepeated(shared, reuse)) return request;',
+    text: 'if (!isContinued && cached === 0) return request;',
     replacement: 'if (!isContinued) return given;',
     test: {
       file: 'test/models/providers/shared-prefixes.system.test.ts',
