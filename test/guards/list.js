@@ -2273,6 +2273,26 @@ const EFFECTS = [
     test: { file: 'test/activities/attempt-note.test.ts', title: '%s waits for a slow removal of the note' },
   },
   {
+    title: 'dead worker: the removal of a note waits during an outage',
+    file: 'src/activities/attempt/attempt.ts',
+    text: "stores.storeRetries?.run('ArtifactsUnavailable', remove) ?? remove()",
+    replacement: 'remove()',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: '%s waits for a store that is down during the removal',
+    },
+  },
+  {
+    title: 'dead worker: a caught refusal of a write is not recorded',
+    file: 'src/activities/calls/recorded-calls.ts',
+    text: "if (call.kind === 'tool') this.options.note?.throwIfRefused();",
+    replacement: '',
+    test: {
+      file: 'test/activities/attempt-note.test.ts',
+      title: '%s runs in the next attempt if another worker has taken the note',
+    },
+  },
+  {
     title: 'dead worker: an open write keeps its timeout',
     file: 'src/activities/calls/recorded-calls.ts',
     text: '() => note?.beginEffect()',
