@@ -87,6 +87,16 @@ const QUIET = 600;
     expect(others.flatMap(({ lost }) => lost)).toEqual([]);
   });
 
+  test('a new note is stored without a delay, because a kill can follow at once', async () => {
+    const { watch } = await openOwner();
+    const timerThatNeverFires: NodeJS.Timeout = { unref: () => timerThatNeverFires } as NodeJS.Timeout;
+    const timers = jest.spyOn(globalThis, 'setTimeout').mockReturnValue(timerThatNeverFires);
+    watch.addNote({ ...ADDRESS, activityId: 'next' });
+    timers.mockRestore();
+    await hasRows(1, "convert_from(content, 'UTF8') LIKE '%next%'");
+    expect(await listRows('bytes > 0')).toHaveLength(1);
+  });
+
   test('a silent worker keeps its lock, also with `idle_session_timeout`', async () => {
     const name = new URL(address).pathname.slice(1);
     await runSql(address, `ALTER DATABASE ${name} SET idle_session_timeout = 1000`);

@@ -4,7 +4,8 @@
  * 1. `stored` has every note that a watcher may get from `row`. Their removal resolves only after its commit.
  * 2. A watcher deletes a row before it ends the attempts in it. If the row is gone, those attempts may be retried at any
  *    moment, so the removal of their notes rejects.
- * 3. Changes run one at a time, and each one writes all notes. Only a removal before an effect is not delayed.
+ * 3. Changes run one at a time, and each one writes all notes. A new note is written at once, because the attempt keeps its
+ *    timeout if a kill comes first. Only the removal for an ended attempt is delayed.
  */
 import { type NoteRemover, NoteTaken } from '../../activities/attempt/attempt-note';
 import type { AttemptAddress } from '../../activities/attempt/scope';
@@ -13,8 +14,8 @@ import { type Keyring, isSealed } from '../../storage/encryption/keyring';
 import type { Database, Query } from '../../storage/postgres/database';
 import { type LockSession, takeRow } from './lock-session';
 
-/** Shortest time in ms between two writes for which no effect waits. */
-const WRITE_INTERVAL = 100;
+/** Time in ms for which the note of an ended attempt may stay, so that its removal can share a write. */
+const REMOVAL_DELAY = 500;
 
 interface Note {
   readonly address: AttemptAddress;
@@ -29,8 +30,8 @@ export class DatabaseNotes {
   private row: string | undefined;
   private session: LockSession | undefined;
   private lastChange: Promise<unknown> = Promise.resolve();
-  private isWriteDue = false;
-  private writtenAt = -Infinity;
+  private isWriteQueued = false;
+  private removalTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly database: Database,
@@ -44,10 +45,10 @@ export class DatabaseNotes {
   add(address: AttemptAddress, onCutOff: Note['onCutOff']): NoteRemover {
     const note: Note = { address, onCutOff, isTaken: false };
     this.wanted.add(note);
-    this.writeSoon();
+    this.queueWrite();
     return async ({ inBackground = false } = {}) => {
       this.wanted.delete(note);
-      if (inBackground) return this.writeSoon();
+      if (inBackground) return this.writeLater();
       if (this.stored.has(note)) await this.enqueue(() => this.withdraw(note));
       if (note.isTaken) throw new NoteTaken();
     };
@@ -88,14 +89,20 @@ export class DatabaseNotes {
     return result;
   }
 
-  private writeSoon(): void {
-    if (this.isWriteDue) return;
-    this.isWriteDue = true;
-    const wait = Math.max(0, this.writtenAt + WRITE_INTERVAL - performance.now());
-    setTimeout(() => {
-      this.isWriteDue = false;
-      void this.enqueue(() => this.write());
-    }, wait).unref();
+  private queueWrite(): void {
+    if (this.isWriteQueued) return;
+    this.isWriteQueued = true;
+    void this.enqueue(() => {
+      this.isWriteQueued = false;
+      return this.write();
+    });
+  }
+
+  private writeLater(): void {
+    this.removalTimer ??= setTimeout(() => {
+      this.removalTimer = undefined;
+      this.queueWrite();
+    }, REMOVAL_DELAY).unref();
   }
 
   /** Uses the pool if the session has ended. Throws ArtifactsUnavailable. */
@@ -113,7 +120,6 @@ export class DatabaseNotes {
     const notes = new Set([...this.wanted].filter(({ isTaken }) => !isTaken));
     if (notes.symmetricDifference(stored).size === 0) return;
     this.stored = stored.union(notes);
-    this.writtenAt = performance.now();
     try {
       if (await session.write(await this.encode(session.path, notes))) this.stored = notes;
       else session.close();

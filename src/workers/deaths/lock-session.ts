@@ -41,6 +41,7 @@ export class LockSession {
   private readonly folder: string;
   private readonly key = randomBytes(8).toString('hex');
   private server = '';
+  private lastQuery: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly database: Database,
@@ -114,7 +115,12 @@ export class LockSession {
     return `${this.database.schema}.objects`;
   }
 
-  private readonly query: Query = async (sql, values) => (await this.client.query(sql, values)).rows as never;
+  /** Runs one query at a time, because the driver warns of overlapping ones. */
+  private readonly query: Query = async (sql, values) => {
+    const result = this.lastQuery.then(() => this.client.query(sql, values));
+    this.lastQuery = result.catch(() => undefined);
+    return (await result).rows as never;
+  };
 }
 
 /** Deletes a row and returns its content. Only one caller gets it: the row's worker or one watcher. */
