@@ -58,7 +58,7 @@ export class CallGate {
 
   /**
    * Resolves when a write may begin. Rejects with the reason of the attempt's signal, or with the error of `prepare`.
-   * That runs before the heartbeat, because the attempt may time out during it.
+   * `prepare` runs before the heartbeat, because the attempt may time out during it.
    */
   async confirmWrite(prepare?: () => Promise<void> | undefined): Promise<void> {
     const { signal, onWait, hasFailed, holdWrite } = this.options;

@@ -63,7 +63,7 @@ function addBreakpoints(given: Request, provider: string, name: string, reuse: P
   const ends = isContinued ? listConversationEnds(prompt) : [];
   const marked = prompt.map((message, index) => {
     if (message.role === 'assistant' || message.content === '') return message;
-    // Of several system messages, the first is the most likely to stay the same.
+    // The first system message is the most likely to stay the same.
     if (message.role === 'system' && index < cached && (index === 0 || index === cached - 1))
       return addOptions(message, format.instructionOptions);
     return ends.includes(index) ? addOptions(message, format.messageOptions) : message;

@@ -31,7 +31,7 @@ export class DatabaseNotes {
   private session: LockSession | undefined;
   private lastChange: Promise<unknown> = Promise.resolve();
   private isWriteQueued = false;
-  private removalTimer: NodeJS.Timeout | undefined;
+  private isRemovalDue = false;
 
   constructor(
     private readonly database: Database,
@@ -99,8 +99,10 @@ export class DatabaseNotes {
   }
 
   private writeLater(): void {
-    this.removalTimer ??= setTimeout(() => {
-      this.removalTimer = undefined;
+    if (this.isRemovalDue) return;
+    this.isRemovalDue = true;
+    setTimeout(() => {
+      this.isRemovalDue = false;
       this.queueWrite();
     }, REMOVAL_DELAY).unref();
   }
