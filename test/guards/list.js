@@ -2220,7 +2220,7 @@ const EFFECTS = [
   },
   {
     title: 'dead worker: a note from before a restart or failover proves nothing',
-    file: 'src/workers/deaths/lock-session.ts',
+    file: 'src/storage/postgres/lock-session.ts',
     text: 'starts_with(path, $4)',
     replacement: '(starts_with(path, $4) OR true)',
     test: {
@@ -2230,7 +2230,7 @@ const EFFECTS = [
   },
   {
     title: 'dead worker: an idle session keeps its lock',
-    file: 'src/workers/deaths/lock-session.ts',
+    file: 'src/storage/postgres/lock-session.ts',
     text: "('idle_session_timeout', '0'), ",
     replacement: '',
     test: {
@@ -2240,7 +2240,7 @@ const EFFECTS = [
   },
   {
     title: 'dead worker: a pooler gets no lock',
-    file: 'src/workers/deaths/lock-session.ts',
+    file: 'src/storage/postgres/lock-session.ts',
     text: 'if (await isPooled(client)) return false;',
     replacement: 'await isPooled(client);',
     test: {

@@ -12,7 +12,7 @@ import type { AttemptAddress } from '../../activities/attempt/scope';
 import { recordContext } from '../../storage/encryption/encrypt-artifacts';
 import { type Keyring, isSealed } from '../../storage/encryption/keyring';
 import type { Database, Query } from '../../storage/postgres/database';
-import { type LockSession, takeRow } from './lock-session';
+import { type LockSession, takeRow } from '../../storage/postgres/lock-session';
 
 /** Time in ms for which the note of an ended attempt may stay, so that its removal can share a write. */
 const REMOVAL_DELAY = 500;

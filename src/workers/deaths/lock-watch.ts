@@ -15,7 +15,7 @@ import type { Keyring } from '../../storage/encryption/keyring';
 import type { Database } from '../../storage/postgres/database';
 import { within } from '../../util/waiting';
 import { DatabaseNotes } from './database-notes';
-import { LockSession, type OtherRow } from './lock-session';
+import { LockSession, type OtherRow } from '../../storage/postgres/lock-session';
 
 /** In ms. `cutOff` is the time without a lock after which a worker tells Temporal that its attempts still run. */
 const TIMES = { poll: 1000, cutOff: 500, grace: 3000, recovery: 31_000, idle: 120_000 };

@@ -9,9 +9,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Client } from 'pg';
-import { DURABLY, type Database, type Query } from '../../storage/postgres/database';
-import { isPooled } from '../../storage/postgres/is-pooled';
-import { NOTES_FOLDER } from '../../storage/postgres/schema';
+import { DURABLY, type Database, type Query } from './database';
+import { isPooled } from './is-pooled';
+import { NOTES_FOLDER } from './schema';
 import { digest } from '../../util/digest';
 
 /** True if no session holds the lock in a row's path. Watchers share the lock, so they do not hide a death from each other. */
