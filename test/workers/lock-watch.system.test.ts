@@ -6,6 +6,7 @@ import { checkRecovery } from '../../src/cli/commands/doctor/database';
 import { openKeyring } from '../../src/storage/encryption/keyring';
 import { parsePostgresAddress } from '../../src/storage/postgres/address';
 import { Database } from '../../src/storage/postgres/database';
+import { LockSession } from '../../src/storage/postgres/lock-session';
 import { LockWatch, type LockWatchOptions } from '../../src/workers/deaths/lock-watch';
 import { until } from '../support/cli';
 import { HAS_POSTGRES, PostgresServer, runSql } from '../support/postgres-server';
@@ -122,6 +123,35 @@ const QUIET = 600;
     await remove();
     expect(await listRows('bytes > 0')).toEqual([]);
     expect(lost).toEqual([]);
+  });
+
+  test('an attempt that has withdrawn its note during a cut learns of the end of that cut', async () => {
+    const { proxy, cutOffs, remove } = await openOwner();
+    proxy.set('cut');
+    await until(() => cutOffs.length === 1);
+    const removal = remove().catch(() => undefined);
+    proxy.set('pass');
+    await removal;
+    await until(() => cutOffs.length === 2, 10_000);
+    expect(cutOffs).toEqual([true, false]);
+  });
+
+  test('a worker with many notes does not write all of them again for each new one', async () => {
+    const { watch } = await openOwner();
+    const add = (activityId: string) => watch.addNote({ ...ADDRESS, activityId });
+    for (let index = 0; index < 500; index += 1) add(`open-${index}`);
+    await hasRows(1, "convert_from(content, 'UTF8') LIKE '%open-499%'");
+    const write = jest.spyOn(LockSession.prototype, 'write');
+    const began = performance.now();
+    for (let index = 0; index < 50; index += 1) {
+      add(`new-${index}`);
+      await delay(10);
+    }
+    await hasRows(1, "convert_from(content, 'UTF8') LIKE '%new-49%'");
+    const writes = write.mock.calls.length;
+    write.mockRestore();
+    // Time is the subject: at most two writes per second.
+    expect(writes).toBeLessThanOrEqual(1 + (performance.now() - began) / 500);
   });
 
   test('a removal resolves only after its commit', async () => {

@@ -5,7 +5,7 @@
  * 2. A watcher deletes a row before it ends the attempts in it. If the row is gone, those attempts may be retried at any
  *    moment, so the removal of their notes rejects.
  * 3. Changes run one at a time, and each one writes all notes. A new note is written at once, because the attempt keeps its
- *    timeout if a kill comes first. Only the removal for an ended attempt is delayed.
+ *    timeout if a kill comes first. The removal for an ended attempt is delayed, and so is a new note among very many.
  */
 import { type NoteRemover, NoteTaken } from '../../activities/attempt/attempt-note';
 import type { AttemptAddress } from '../../activities/attempt/scope';
@@ -14,8 +14,10 @@ import { type Keyring, isSealed } from '../../storage/encryption/keyring';
 import type { Database, Query } from '../../storage/postgres/database';
 import { type LockSession, takeRow } from '../../storage/postgres/lock-session';
 
-/** Time in ms for which the note of an ended attempt may stay, so that its removal can share a write. */
-const REMOVAL_DELAY = 500;
+/** Time in ms for which a delayed change waits, so that it can share a write. */
+const WRITE_DELAY = 500;
+/** Above this number of notes, a write for each new one would cost the database too much. */
+const MANY_NOTES = 100;
 
 interface Note {
   readonly address: AttemptAddress;
@@ -31,7 +33,7 @@ export class DatabaseNotes {
   private session: LockSession | undefined;
   private lastChange: Promise<unknown> = Promise.resolve();
   private isWriteQueued = false;
-  private isRemovalDue = false;
+  private isWriteDelayed = false;
 
   constructor(
     private readonly database: Database,
@@ -45,7 +47,8 @@ export class DatabaseNotes {
   add(address: AttemptAddress, onCutOff: Note['onCutOff']): NoteRemover {
     const note: Note = { address, onCutOff, isTaken: false };
     this.wanted.add(note);
-    this.queueWrite();
+    if (this.wanted.size > MANY_NOTES) this.writeLater();
+    else this.queueWrite();
     return async ({ inBackground = false } = {}) => {
       this.wanted.delete(note);
       if (inBackground) return this.writeLater();
@@ -63,7 +66,7 @@ export class DatabaseNotes {
       await this.write();
     });
     session.ended.throwIfAborted();
-    for (const note of this.cutOff) if (this.wanted.has(note) && !note.isTaken) note.onCutOff?.(false);
+    for (const note of this.cutOff) if (!note.isTaken) note.onCutOff?.(false);
     this.cutOff.clear();
   }
 
@@ -99,12 +102,12 @@ export class DatabaseNotes {
   }
 
   private writeLater(): void {
-    if (this.isRemovalDue) return;
-    this.isRemovalDue = true;
+    if (this.isWriteDelayed) return;
+    this.isWriteDelayed = true;
     setTimeout(() => {
-      this.isRemovalDue = false;
+      this.isWriteDelayed = false;
       this.queueWrite();
-    }, REMOVAL_DELAY).unref();
+    }, WRITE_DELAY).unref();
   }
 
   /** Uses the pool if the session has ended. Throws ArtifactsUnavailable. */
