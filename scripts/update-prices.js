@@ -15,9 +15,6 @@ const SNAPSHOT = /-(?:\d{4}-\d\d-\d\d|\d{8}|latest)$/;
 /** Models that do not answer text with text, and models that customers trained. */
 const OTHERS =
   /^ft:|audio|realtime|tts|image|search|transcribe|computer-use|robotics|lyria|omni|deep-research|genie|exp-/;
-/** GPT-5.6 and later bill a write to the cache at this multiple of the input price. The list lacks it for some. */
-const BILLS_WRITES = /^gpt-(?:5\.(?:[6-9]|\d\d)|[6-9]|[12]\d)/;
-const WRITE_FACTOR = 1.25;
 const EFFORTS = ['none', 'minimal', 'low', 'medium', 'high', 'xhigh', 'max'];
 
 /**
@@ -40,7 +37,7 @@ function factsOf(list) {
       !['chat', 'responses', 'embedding'].includes(listed.mode ?? '')
     )
       continue;
-    const price = priceOf(listed, BILLS_WRITES.test(model));
+    const price = priceOf(listed);
     if (price === undefined) continue;
     table[`${provider}/${model}`] = {
       price,
@@ -63,16 +60,15 @@ function factsOf(list) {
   );
 }
 
-/** @param {Listed} listed @param {boolean} billsWrites @returns {Price | undefined} */
-function priceOf(listed, billsWrites) {
-  const rates = ratesOf(listed, '', billsWrites);
+/** @param {Listed} listed @returns {Price | undefined} */
+function priceOf(listed) {
+  const rates = ratesOf(listed, '');
   if (rates === undefined) return undefined;
   const above = Object.keys(listed).map(
     (field) => /^input_cost_per_token_above_(\d+)k_tokens$/.exec(field)?.[1],
   );
   const thousands = above.find((found) => found !== undefined);
-  const long =
-    thousands === undefined ? undefined : ratesOf(listed, `_above_${thousands}k_tokens`, billsWrites);
+  const long = thousands === undefined ? undefined : ratesOf(listed, `_above_${thousands}k_tokens`);
   return long === undefined ? rates : { ...rates, long: { over: Number(thousands) * 1000, ...long } };
 }
 
@@ -80,10 +76,9 @@ function priceOf(listed, billsWrites) {
  * Returns rates in US dollars per million tokens.
  * @param {Listed} listed
  * @param {string} tier
- * @param {boolean} billsWrites
  * @returns {Rates | undefined}
  */
-function ratesOf(listed, tier, billsWrites) {
+function ratesOf(listed, tier) {
   /** @param {string} field */
   const rate = (field) => {
     const cost = listed[`${field}${tier}`];
@@ -92,9 +87,8 @@ function ratesOf(listed, tier, billsWrites) {
   const input = rate('input_cost_per_token');
   const output = listed.mode === 'embedding' ? 0 : rate('output_cost_per_token');
   const cachedInput = rate('cache_read_input_token_cost');
+  const cacheWrite = rate('cache_creation_input_token_cost');
   if (input === undefined || output === undefined) return undefined;
-  const usualWrite = billsWrites ? Number((input * WRITE_FACTOR).toFixed(6)) : undefined;
-  const cacheWrite = rate('cache_creation_input_token_cost') ?? usualWrite;
   return {
     input,
     ...(cachedInput === undefined ? {} : { cachedInput }),

@@ -13,6 +13,16 @@
 /** @type {Guard[]} */
 const MONEY = [
   {
+    title: 'a price without `cacheWrite` charges a write as the provider does',
+    file: 'src/models/cost/prices.ts',
+    text: 'const WRITE_FACTOR = 1.25;',
+    replacement: 'const WRITE_FACTOR = 1;',
+    test: {
+      file: 'test/models/prices.test.ts',
+      title: 'a built-in price without `cacheWrite` gets the usual one, also for long inputs',
+    },
+  },
+  {
     title: 'single calls read their instructions from the cache',
     file: 'src/models/providers/prompt-caching.ts',
     text: 'if (!isContinued && cached === 0) return request;',

@@ -15,6 +15,30 @@ function withPrices(content: unknown): Record<string, string> {
   return { CADRE_PRICES: folder.write('prices.json', text) };
 }
 
+test.each([
+  ['anthropic/claude-haiku-5-5', 2500],
+  ['openai/gpt-6-luna', 2500],
+  ['azure/gpt-5.6-sol', 2500],
+  ['openai/gpt-5.5', 2000],
+  ['compatible/other', 2000],
+])('without `cacheWrite` in the price file, 1,000 written tokens of %s cost %d', (model, microUsd) => {
+  const models = { [model]: { input: 2, output: 8 } };
+  const price = priceOf(model, loadPrices(withPrices({ date: '2027-01-01', models })));
+  const tokens = { inputTokens: 1000, cacheWriteTokens: 1000, outputTokens: 0 };
+  expect([usageOf(model, tokens, price).microUsd, reserveFor(tokens, price).microUsd]).toEqual([
+    microUsd,
+    microUsd,
+  ]);
+});
+
+test('a built-in price without `cacheWrite` gets the usual one, also for long inputs', () => {
+  expect(priceOf('openai/gpt-6-astra-law', loadPrices({}))).toMatchObject({
+    input: 10,
+    cacheWrite: 12.5,
+    long: { input: 20, cacheWrite: 25 },
+  });
+});
+
 describe('the built-in list', () => {
   const builtIn = loadPrices({});
 

@@ -32,13 +32,6 @@ test('prices are per million tokens, with those of the cache and of long inputs'
   });
 });
 
-test('GPT-5.6 and later get the usual price of a cache write if the list has none', () => {
-  expect(pricesOf({ 'gpt-5.5': listed, 'gpt-6-x': listed })).toEqual({
-    'openai/gpt-5.5': price,
-    'openai/gpt-6-x': { ...price, cacheWrite: 2.5 },
-  });
-});
-
 test('models have the names of their providers here', () => {
   expect(pricesOf({ 'gemini/gemini-x': { ...listed, litellm_provider: 'gemini' } })).toEqual({
     'google/gemini-x': price,

@@ -8,7 +8,7 @@ export interface Rates {
   readonly input: number;
   /** Price of input that is read from the provider's cache. Default: as `input`. */
   readonly cachedInput?: number;
-  /** Price of input that is written to the provider's cache. Default: as `input`. */
+  /** Price of input that is written to the provider's cache. Default: `input`, or 1.25 times for Claude and from GPT-5.6 on. */
   readonly cacheWrite?: number;
   /** Price of input that is written to the long cache. Default: twice `input`, or 2.5 times for OpenAI's 12 hours. */
   readonly cacheWrite1h?: number;

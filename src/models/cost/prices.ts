@@ -5,6 +5,7 @@
 import { resolve } from 'node:path';
 import { type Amount, MICRO, type ModelUsage } from '../../core/budget/usage';
 import { baseModel } from '../providers/base-model';
+import { takesBreakpoints } from '../providers/cache-breakpoints';
 import { type Price, type Prices, RATES, type Rates, readPrices } from './price-file';
 import type { ServiceTier } from './service-tier';
 import { builtInPrices, modelFacts, undatedName } from '../model-facts';
@@ -47,8 +48,12 @@ export function loadPrices(environment: Environment = process.env, now: number =
 export function priceOf(model: string, { models }: Prices = loadPrices()): Price | undefined {
   const { name, markup } = baseModel(model);
   const atMaker = listedPrice(name, models);
-  return listedPrice(model, models) ?? (atMaker && multiply(atMaker, markup));
+  const price = listedPrice(model, models) ?? (atMaker && multiply(atMaker, markup));
+  return price && takesBreakpoints(model) ? withDefaultRate(price, 'cacheWrite', WRITE_FACTOR) : price;
 }
+
+/** Default price of a write to the cache of a model that takes breakpoints, as a multiple of the input price. */
+const WRITE_FACTOR = 1.25;
 
 /** Multiples for the tiers that have no listed price. No discount is assumed. */
 const UNLISTED_TIERS = { flex: 1, priority: 2, ultrafast: 6 };
@@ -69,8 +74,13 @@ const OPENAI_LONG_CACHE_FACTOR = 2.5;
 
 function withLongCache(model: string, price: Price): Price {
   if (!/^(?:openai|azure)\//.test(baseModel(model).name)) return price;
+  return withDefaultRate(price, 'cacheWrite1h', OPENAI_LONG_CACHE_FACTOR);
+}
+
+/** Sets the rate `name` to `factor` times the input price, unless `price` has it. */
+function withDefaultRate(price: Price, name: keyof Rates, factor: number): Price {
   const withDefault = <Given extends Rates>(rates: Given): Given => ({
-    cacheWrite1h: OPENAI_LONG_CACHE_FACTOR * rates.input,
+    [name]: factor * rates.input,
     ...rates,
   });
   return { ...withDefault(price), ...(price.long === undefined ? {} : { long: withDefault(price.long) }) };

@@ -56,6 +56,12 @@ export function findCacheFormat(request: Request, provider: string, name: string
   return findClaudeFormat(request, provider.endsWith('.messages') ? 'anthropic' : host);
 }
 
+/** Returns true if the model `provider/model` takes breakpoints. Its provider charges extra for a write to the cache. */
+export function takesBreakpoints(name: string): boolean {
+  const model = baseModel(name).name;
+  return CLAUDE.test(model) || GPT.test(model);
+}
+
 export function withoutCacheControl(request: Request): Request {
   const { cacheControl, ...anthropic } = request.providerOptions?.['anthropic'] ?? {};
   if (cacheControl === undefined) return request;
