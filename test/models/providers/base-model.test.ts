@@ -35,7 +35,7 @@ test.each([
 
 test('a regional surcharge raises the prices of long inputs, but not their threshold', () => {
   const price = priceOf('bedrock/us.anthropic.claude-sonnet-4-5', { models });
-  expect(price?.long).toEqual({ over: 200_000, input: 6.6, output: 22 });
+  expect(price?.long).toEqual({ over: 200_000, input: 6.6, cacheWrite: 8.25, output: 22 });
 });
 
 test("the user's price for a host takes precedence over the maker's price", () => {

@@ -14,7 +14,7 @@ import { withoutVariableFields } from '../../../src/testing/cassette/supplied';
 import { withPromptCaching } from '../../../src/models/providers/prompt-caching';
 import { openModel } from '../../../src/models/providers/providers';
 import { countTokens } from '../../../src/models/call/price-call';
-import { loadPrices } from '../../../src/models/cost/prices';
+import { loadPrices, priceOf } from '../../../src/models/cost/prices';
 import { findCacheFormat } from '../../../src/models/providers/cache-breakpoints';
 import { billedUsage } from '../../../src/models/cost/billed-usage';
 import { type ObservedCall, observedCall } from '../observed-call';
@@ -243,13 +243,14 @@ test.each([
   );
 });
 
-test('every built-in model that gets breakpoints has a price for cache writes', () => {
-  const lacking = Object.entries(loadPrices({}).models).filter(
-    ([name, price]) =>
-      findCacheFormat({ prompt: [] }, 'gateway', name) !== undefined &&
-      [price, price.long ?? price].some(({ cacheWrite }) => cacheWrite === undefined),
-  );
-  expect(lacking.map(([name]) => name)).toEqual([]);
+test('every built-in model that gets breakpoints has a higher price for cache writes', () => {
+  const prices = loadPrices({});
+  const lacking = Object.keys(prices.models).filter((name) => {
+    if (findCacheFormat({ prompt: [] }, 'gateway', name) === undefined) return false;
+    const price = priceOf(name, prices);
+    return [price, price?.long ?? price].some((rates) => (rates?.cacheWrite ?? 0) <= (rates?.input ?? 0));
+  });
+  expect(lacking).toEqual([]);
 });
 
 test.each([SONNET, 'openai/gpt-6-luna'])(
