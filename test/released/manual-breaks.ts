@@ -33,4 +33,14 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
     at: 'docs/guides/tools.md:72: $ cadre run trip --city Rome',
     changelog: 'The check makes up to three more short model calls',
   },
+  {
+    check: 'runs',
+    at: 'docs/guides/long-agents.md:60: $ cadre run audit --id yearly',
+    changelog: 'Breakpoints no longer count as tokens',
+  },
+  {
+    check: 'runs',
+    at: 'docs/guides/people.md:65: $ cadre inbox',
+    changelog: "`cadre inbox`, `cadre answer` and `cadre chat` print a question's card",
+  },
 ];
