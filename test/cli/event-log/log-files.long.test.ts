@@ -126,7 +126,7 @@ describe('cadre state', () => {
 
   test('shows compensations', async () => {
     const { stdout } = await run('state', recorded('saga-undone'));
-    expect(stdout).toMatch(/^saga-undone {2}failed and undone: StepFailed\n/);
+    expect(stdout).toMatch(/^saga-undone {2}failed and partly undone: StepFailed\n/);
     expect(stdout).toMatch(
       /UNDONE +AGENT +OUTCOME +STATE\n +c +undoable +completed +undone\n +b .* skipped: a note/,
     );
