@@ -6,7 +6,7 @@ const { listSuite } = require('../test-runner/suites');
 
 const ROOT = path.join(__dirname, '..', '..');
 /** Names that keep a test out of CI, if its call or a surrounding `describe` has them. */
-const NOT_IN_CI = ['skip', 'todo', 'failing', 'SOAK'];
+const NOT_IN_CI = ['skip', 'todo', 'failing', 'SOAK', 'longTest', 'IS_LONG'];
 
 let filesInCi;
 

@@ -19,6 +19,7 @@ import {
 import { type PageServer, servePage } from '../../../src/features/workbench/server/serve-page';
 import { TeamApi } from '../../../src/features/workbench/server/team-api';
 import { browserTest, useBrowser } from '../../support/browser';
+import { longTest } from '../../support/long-test';
 import {
   booking,
   each,
@@ -72,7 +73,7 @@ test('a map counts its rows, and an agent reads their outcomes in pages', async 
   ]);
 });
 
-test('pages continue across the ranges of a batch, and no items give no pages', async () => {
+longTest('pages continue across the ranges of a batch, and no items give no pages', async () => {
   eachRow.run = (item) => item;
   const result = await run(async ({ map, call }) => {
     const [many, none] = await Promise.all([map(each, numbered(1100)), map(each, [])]);
@@ -108,7 +109,7 @@ test('a cancellation stops the rows, and undoes the completed, the running and t
   expect(world.log.filter((one) => one !== 'undo hang').sort()).toEqual(undone(['done', 'asks', 'hangs']));
 });
 
-test('a row waits for a person, and the task continues after the answer', async () => {
+longTest('a row waits for a person, and the task continues after the answer', async () => {
   eachRow.run = async (_item, { ask }) => (await ask('Ready?')).answer;
   const task = await start(async ({ map, call }) => call(reader, { rows: (await map(each, ['a'])).rows }));
   const find = async () => (await client().inbox()).find((item) => item.task.endsWith('.row-1'));
@@ -118,26 +119,30 @@ test('a row waits for a person, and the task continues after the answer', async 
   expect(await end(task)).toEqual([[{ row: 1, kind: 'completed', output: 'yes' }]]);
 });
 
-test('the task waits for failed compensations of its rows, and a person skips each once', async () => {
-  eachRow.run = async (item, { call }) => {
-    await call(stubborn, item);
-    if (item === 'half') await Promise.all([call(mail, item), call(hang, item)]);
-  };
-  const task = await start(({ map }) => map(each, ['done', 'half'], { atOnce: 1 }));
-  await until(() => world.log.includes('half'));
-  await task.cancel();
-  for (const ending of ['.row-2', '.row-1.resume']) {
-    const find = async () => (await client().inbox()).find((item) => item.task.endsWith(ending));
-    await until(find);
-    await client()
-      .task((await find())?.task ?? '')
-      .resolve('stubborn', 'skip');
-  }
-  expect(await end(task)).toMatchObject({ type: 'Cancelled' });
-  expect((await task.describe()).state.compensations).toMatchObject([
-    { step: 'map', kind: 'skipped', failure: { message: '2 compensations of its rows failed' } },
-  ]);
-}, 240_000);
+longTest(
+  'the task waits for failed compensations of its rows, and a person skips each once',
+  async () => {
+    eachRow.run = async (item, { call }) => {
+      await call(stubborn, item);
+      if (item === 'half') await Promise.all([call(mail, item), call(hang, item)]);
+    };
+    const task = await start(({ map }) => map(each, ['done', 'half'], { atOnce: 1 }));
+    await until(() => world.log.includes('half'));
+    await task.cancel();
+    for (const ending of ['.row-2', '.row-1.resume']) {
+      const find = async () => (await client().inbox()).find((item) => item.task.endsWith(ending));
+      await until(find);
+      await client()
+        .task((await find())?.task ?? '')
+        .resolve('stubborn', 'skip');
+    }
+    expect(await end(task)).toMatchObject({ type: 'Cancelled' });
+    expect((await task.describe()).state.compensations).toMatchObject([
+      { step: 'map', kind: 'skipped', failure: { message: '2 compensations of its rows failed' } },
+    ]);
+  },
+  240_000,
+);
 
 test('the undo of a completed task undoes its rows, and only the task may ask for it', async () => {
   eachRow.run = (item, { call }) => call(echo, item);
@@ -159,7 +164,7 @@ test('the undo of a completed task undoes its rows, and only the task may ask fo
   expect(world.log.sort()).toEqual(undone(['a', 'b']));
 });
 
-test('an undo fails if the records of the rows are gone', async () => {
+longTest('an undo fails if the records of the rows are gone', async () => {
   const task = await start(({ map }) => map(booking, ['a']));
   await end(task);
   await client().artifacts.removeRecords?.(
@@ -177,7 +182,7 @@ test('rows that use up a budget of steps are undone', async () => {
   expect([await end(task), world.log]).toMatchObject([{ type: 'BudgetReached' }, ['a', 'undo a']]);
 });
 
-test('the resume of a terminated task undoes its rows', async () => {
+longTest('the resume of a terminated task undoes its rows', async () => {
   eachRow.run = async (item, { call }) => (await call(book, item), item === 'b' && call(hang, 'hang'));
   const task = await start(({ map }) => map(each, ['a', 'b'], { atOnce: 1 }));
   await until(() => world.log.includes('b'));
@@ -284,7 +289,7 @@ test('the deletion of the task removes its batch, which cannot be deleted alone'
   expect(await client().openBatch(id)).toBeUndefined();
 });
 
-test('a pivot or a map in a row is refused', async () => {
+longTest('a pivot or a map in a row is refused', async () => {
   eachRow.run = (item, { call, map }) =>
     item === 'pivot' ? call(mail, 'pay', { kind: 'pivot' }) : map(booking, ['a']);
   const result = await run(async ({ map, call }) => {
@@ -302,19 +307,19 @@ test('a pivot or a map in a row is refused', async () => {
   expect(world.log).toEqual([]);
 });
 
-test('an item that is too large fails the step before any row runs', async () => {
+longTest('an item that is too large fails the step before any row runs', async () => {
   const items = ['a', 'x'.repeat(1_100_000)];
   expect(await run(({ map }) => map(booking, items).catch(messageOf))).toContain('Row 2 has 1100002 bytes');
   expect(world.log).toEqual([]);
 });
 
-test('a row whose plan is too large for an undo fails before its effect', async () => {
+longTest('a row whose plan is too large for an undo fails before its effect', async () => {
   const items = ['a', 'x'.repeat(400_000)];
   expect(await run(async ({ map }) => (await map(planned, items, { atOnce: 1 })).failed)).toBe(1);
   expect(world.log).toEqual(['a']);
 });
 
-test('rows that continue after their batch was terminated are undone', async () => {
+longTest('rows that continue after their batch was terminated are undone', async () => {
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
   world.lead = async (item) => (world.log.push('started'), await released, item);
@@ -380,7 +385,7 @@ describe('the page of the batch of a map', () => {
   });
 });
 
-test('a fork runs a map again, although the compensation of one row was skipped', async () => {
+longTest('a fork runs a map again, although the compensation of one row was skipped', async () => {
   eachRow.run = (item, { call }) => call(item === 'a' ? stubborn : book, item);
   const task = await start(async ({ map, call }) => (await map(each, ['a', 'b']), call(broken, 'c')));
   const find = async () => (await client().inbox()).find((item) => item.task.endsWith('.row-1.resume'));
@@ -394,12 +399,12 @@ test('a fork runs a map again, although the compensation of one row was skipped'
   expect(world.log).toEqual(['b', 'undo c', 'undo b', 'b']);
 });
 
-test('a task that is not in the configuration is refused', async () => {
+longTest('a task that is not in the configuration is refused', async () => {
   const unlisted = defineTask({ name: 'unlisted', description: 'Works', input: z.string(), run: () => 1 });
   expect(messageOf(await run(({ map }) => map(unlisted, ['a'])))).toContain('list it in `tasks`');
 });
 
-test('a map whose batch or workflow is ended from outside fails, and its rows are undone', async () => {
+longTest('a map whose batch or workflow is ended from outside fails, and its rows are undone', async () => {
   for (const stop of ['cancel', 'terminate'] as const) {
     world.log = [];
     eachRow.run = async (item, { call, receive }) => (await call(book, item), receive('never'));

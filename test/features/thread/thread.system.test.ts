@@ -15,6 +15,7 @@ import { FileArtifactStore } from '../../../src/storage/artifact-store';
 import type { ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { modelOfFile } from '../../models/scripted';
 import { until } from '../../support/cli';
+import { longTest } from '../../support/long-test';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { rounds } from '../../support/size';
 import { TemporaryFolder } from '../../support/temporary-folder';
@@ -200,7 +201,7 @@ test('the model gets earlier turns as messages, and an idle thread needs no othe
   ).toEqual([]);
 });
 
-test('`prompt` makes only the new message, and files stay in the conversation', async () => {
+longTest('`prompt` makes only the new message, and files stay in the conversation', async () => {
   const thread = open('dated');
   await (await thread.send('one', { files: [new File(['%PDF-1.4'], 'a.pdf')] })).result();
   const first = model.calls[0]?.request.messages[0];
@@ -235,7 +236,7 @@ test('turns wait in order, each with the context of its sender, and a queued tur
   expect(effects).toEqual(['wait', 'who']);
 });
 
-test('a cancelled or terminated turn does not block the thread', async () => {
+longTest('a cancelled or terminated turn does not block the thread', async () => {
   const thread = open('echo');
   const [cancelled, terminated, last] = [
     await thread.send('wait'),
@@ -274,16 +275,19 @@ test('the next prompt says which call a person has refused', async () => {
   expect(lastPrompt().at(-2)).toContain('A person refused these calls: booker.');
 });
 
-test('a queued turn streams only its own output, and is in the transcript when its stream ends', async () => {
-  const thread = open('support');
-  await thread.send('call search');
-  const types = new Set<string>();
-  for await (const { type } of (await thread.send('hi')).parts()) types.add(type);
-  expect([...types].sort()).toEqual(['step', 'text']);
-  expect(await texts(thread, 1)).toEqual(['re: hi']);
-});
+longTest(
+  'a queued turn streams only its own output, and is in the transcript when its stream ends',
+  async () => {
+    const thread = open('support');
+    await thread.send('call search');
+    const types = new Set<string>();
+    for await (const { type } of (await thread.send('hi')).parts()) types.add(type);
+    expect([...types].sort()).toEqual(['step', 'text']);
+    expect(await texts(thread, 1)).toEqual(['re: hi']);
+  },
+);
 
-test('a handoff lasts into the next turns', async () => {
+longTest('a handoff lasts into the next turns', async () => {
   const thread = open('support');
   expect(await say(thread, 'call transfer_to_refunds')).toBe('refunds here');
   await say(thread, 'when');
@@ -344,7 +348,7 @@ test('message ids, answers and the budget outlive the workflows', async () => {
   expect(model.calls).toHaveLength(3);
 });
 
-test('a text from `say` is in the transcript, with the answer before it', async () => {
+longTest('a text from `say` is in the transcript, with the answer before it', async () => {
   const thread = open('support');
   model.becomes(async (request) => {
     if (model.calls.length === 1) await until(async () => (await texts(thread)).includes('shorter'));
@@ -367,7 +371,7 @@ test('a text from `say` is in the transcript, with the answer before it', async 
   expect(lastPrompt().slice(1, 4)).toEqual(['assistant: re: hi', 'user: shorter', 'assistant: re: shorter']);
 });
 
-test('a cancelled turn keeps only the texts from `say` that the model has read', async () => {
+longTest('a cancelled turn keeps only the texts from `say` that the model has read', async () => {
   const thread = open('support');
   await say(thread, 'call search');
   model.becomes(async (request) => {
@@ -387,7 +391,7 @@ test('a cancelled turn keeps only the texts from `say` that the model has read',
   expect(lastPrompt().at(-3)).toBe('user: hi\ncall pay');
 });
 
-test('later turns read a text from `say` that came before the first call after a handoff', async () => {
+longTest('later turns read a text from `say` that came before the first call after a handoff', async () => {
   const thread = open('support');
   const { artifacts } = cadre.client;
   const recall = artifacts.recall.bind(artifacts);
@@ -415,7 +419,7 @@ test('later turns read a text from `say` that came before the first call after a
   expect(lastPrompt().slice(-3)).toEqual(['user: in cash', 'assistant: refunds here', 'user: when']);
 });
 
-test('hooks get the id of the thread, and a turn sends nothing to the queue of the leader', async () => {
+longTest('hooks get the id of the thread, and a turn sends nothing to the queue of the leader', async () => {
   const thread = open('echo');
   await say(thread, 'the leader is elected');
   const turn = await thread.send('wait');
@@ -434,7 +438,7 @@ test('hooks get the id of the thread, and a turn sends nothing to the queue of t
   expect(queues).toEqual(['cadre', 'cadre']);
 });
 
-test('the model reads the text that the schema returns, and a fork may replace it', async () => {
+longTest('the model reads the text that the schema returns, and a fork may replace it', async () => {
   const thread = open('masked');
   const turn = await thread.send('pin1234');
   expect(await turn.result()).toBe('re: pin****');
@@ -449,7 +453,7 @@ test('the model reads the text that the schema returns, and a fork may replace i
   expect(await texts(thread)).toEqual(['pin1234', 're: pin****']);
 });
 
-test('no handle resumes a turn, and the hint asks for a new message', async () => {
+longTest('no handle resumes a turn, and the hint asks for a new message', async () => {
   const turn = await open('support', { budget: { calls: 1 } }).send('call search');
   await expect(turn.result()).rejects.toMatchObject({ type: 'BudgetReached' });
   await expect(cadre.client.task(turn.id).resume({ budget: { calls: 9 } })).rejects.toMatchObject({
@@ -470,7 +474,7 @@ test('a sender with another store learns why its turn has not run', async () => 
   await expect(turn.parts().next()).rejects.toThrow('same artifact store');
 });
 
-test('a turn counts once if the worker fails after each write for the thread', async () => {
+longTest('a turn counts once if the worker fails after each write for the thread', async () => {
   const thread = open('support');
   const { artifacts } = cadre.client;
   const record = artifacts.record.bind(artifacts);
@@ -514,14 +518,14 @@ test('invalid messages are refused before anything starts', async () => {
   expect(await thread.messages()).toEqual([]);
 });
 
-test('long turns are summarised before the provider refuses them, and the newest one stays', async () => {
+longTest('long turns are summarised before the provider refuses them, and the newest one stays', async () => {
   const thread = open('support');
   for (let n = 1; n <= 6; n += 1) await say(thread, `${n} ${'x'.repeat(60_000)}`);
   expect(model.calls.map(({ request }) => request.messages.length)).toEqual([1, 3, 5, 7, 9, 1, 3]);
   expect(lastPrompt()[0]).toMatch(/^user: Summary of the conversation so far:\nthe gist\s*5 x/);
 });
 
-test('two senders lose and repeat no message while the workflow ends and starts', async () => {
+longTest('two senders lose and repeat no message while the workflow ends and starts', async () => {
   const thread = open('echo');
   const count = rounds(5, 15);
   const sender = async (name: string): Promise<void> => {
@@ -539,16 +543,19 @@ test('two senders lose and repeat no message while the workflow ends and starts'
   expect(await texts(thread)).toEqual(effects.flatMap((text) => [text, `${text}!`]));
 });
 
-test('a full queue refuses messages, and keeps its order when the workflow continues as new', async () => {
-  const thread = open('echo');
-  const turns = [await thread.send('wait')];
-  for (let n = 1; n < 100; n += 1) turns.push(await thread.send(String(n)));
-  await expect(thread.send('more')).rejects.toMatchObject({ type: 'MessageRefused' });
-  await Promise.all(turns.slice(5).map((turn) => turn.cancel()));
-  const last = await thread.send('last');
-  const { events } = await cadre.client.temporal.workflow.getHandle(starterOf(thread)).fetchHistory();
-  expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
-  await approve(turns[0] as TaskHandle<string>);
-  await last.result();
-  expect(effects).toEqual(['wait', '1', '2', '3', '4', 'last']);
-});
+longTest(
+  'a full queue refuses messages, and keeps its order when the workflow continues as new',
+  async () => {
+    const thread = open('echo');
+    const turns = [await thread.send('wait')];
+    for (let n = 1; n < 100; n += 1) turns.push(await thread.send(String(n)));
+    await expect(thread.send('more')).rejects.toMatchObject({ type: 'MessageRefused' });
+    await Promise.all(turns.slice(5).map((turn) => turn.cancel()));
+    const last = await thread.send('last');
+    const { events } = await cadre.client.temporal.workflow.getHandle(starterOf(thread)).fetchHistory();
+    expect(events?.[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId).toBeTruthy();
+    await approve(turns[0] as TaskHandle<string>);
+    await last.result();
+    expect(effects).toEqual(['wait', '1', '2', '3', '4', 'last']);
+  },
+);

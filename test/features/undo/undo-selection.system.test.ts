@@ -18,6 +18,7 @@ import { installRuntime } from '../../../src/workers/runtime';
 import { until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
 import { Gates } from '../../support/gates';
+import { longTest } from '../../support/long-test';
 
 const gates = new Gates();
 const undone: string[] = [];
@@ -189,64 +190,73 @@ test('the printed command undoes only the runs that were shown, newest first and
   await until(async () => (await listSelectionUndos(client).next()).done === false);
 });
 
-test('the parts of a preview share one read of each history, and describe no workflow twice', async () => {
-  const ids = ['counted1', 'counted2', 'counted3'];
-  await complete('plain', 'counted', ...ids);
-  await preview({ tenant: 'counted' }, ids.length);
-  const listReads = async (work: () => Promise<unknown>): Promise<string[][]> => {
-    const spies = (['getWorkflowExecutionHistory', 'describeWorkflowExecution'] as const).map((method) =>
-      jest.spyOn(client.temporal.workflowService, method),
-    );
-    await work();
-    const read = spies.map(({ mock }) => mock.calls.map(([{ execution }]) => execution?.workflowId ?? ''));
-    for (const spy of spies) spy.mockRestore();
-    return read.map((all) => all.filter((id) => id.startsWith('counted')).sort());
-  };
-  const listRelatives = (id: string): string[] => [id, `${id}.fork-1`, `${id}.resume`];
-  const [histories, described] = await listReads(() => client.previewUndo({ tenant: 'counted' }));
-  // The selection also reads each history, because the memo of a task without model calls has no labels.
-  expect(histories).toEqual(ids.flatMap((id) => [id, id]));
-  expect(described).toEqual(ids.flatMap(listRelatives));
-  const ofOne = await listReads(() => client.task('counted1').previewUndo());
-  expect(ofOne).toEqual([['counted1'], listRelatives('counted1')]);
-});
+longTest(
+  'the parts of a preview share one read of each history, and describe no workflow twice',
+  async () => {
+    const ids = ['counted1', 'counted2', 'counted3'];
+    await complete('plain', 'counted', ...ids);
+    await preview({ tenant: 'counted' }, ids.length);
+    const listReads = async (work: () => Promise<unknown>): Promise<string[][]> => {
+      const spies = (['getWorkflowExecutionHistory', 'describeWorkflowExecution'] as const).map((method) =>
+        jest.spyOn(client.temporal.workflowService, method),
+      );
+      await work();
+      const read = spies.map(({ mock }) => mock.calls.map(([{ execution }]) => execution?.workflowId ?? ''));
+      for (const spy of spies) spy.mockRestore();
+      return read.map((all) => all.filter((id) => id.startsWith('counted')).sort());
+    };
+    const listRelatives = (id: string): string[] => [id, `${id}.fork-1`, `${id}.resume`];
+    const [histories, described] = await listReads(() => client.previewUndo({ tenant: 'counted' }));
+    // The selection also reads each history, because the memo of a task without model calls has no labels.
+    expect(histories).toEqual(ids.flatMap((id) => [id, id]));
+    expect(described).toEqual(ids.flatMap(listRelatives));
+    const ofOne = await listReads(() => client.task('counted1').previewUndo());
+    expect(ofOne).toEqual([['counted1'], listRelatives('counted1')]);
+  },
+);
 
-test('an undo that waits for a person frees its slot, and holds the tasks that had its key before', async () => {
-  const late = await client.start('caller', { order: 'a2' }, { id: 'a2', tenant: 'waits' });
-  await complete('queued', 'waits', 'b1', 'a1');
-  await late.send('go');
-  await late.result();
-  broken.add('a2');
-  const undo = await startUndo({ tenant: 'waits' }, 3, 1);
-  await until(async () => (await undo.report()).counts.undone === 1);
-  expect((await undo.report()).runs.map(({ id, status }) => `${id} ${status}`)).toEqual([
-    'a2 waiting',
-    'a1 held',
-    'b1 undone',
-  ]);
-  await resolve('a2');
-  await undo.result();
-  expect(undone).toEqual(['b1', 'a2', 'a1']);
-});
+longTest(
+  'an undo that waits for a person frees its slot, and holds the tasks that had its key before',
+  async () => {
+    const late = await client.start('caller', { order: 'a2' }, { id: 'a2', tenant: 'waits' });
+    await complete('queued', 'waits', 'b1', 'a1');
+    await late.send('go');
+    await late.result();
+    broken.add('a2');
+    const undo = await startUndo({ tenant: 'waits' }, 3, 1);
+    await until(async () => (await undo.report()).counts.undone === 1);
+    expect((await undo.report()).runs.map(({ id, status }) => `${id} ${status}`)).toEqual([
+      'a2 waiting',
+      'a1 held',
+      'b1 undone',
+    ]);
+    await resolve('a2');
+    await undo.result();
+    expect(undone).toEqual(['b1', 'a2', 'a1']);
+  },
+);
 
-test('five failures in a row stop the undo, and a repetition retries them and gets past hopeless runs', async () => {
-  const hopeless = ['n1', 'n2', 'n3', 'n4', 'n5'];
-  await complete('plain', 'outage', 'n7', 'n6', ...hopeless);
-  for (const order of hopeless) broken.add(order);
-  const { token, ...undo } = await startUndo({ tenant: 'outage' }, 7, 3);
-  await expect(undo.result()).rejects.toThrow(/5 have failed in a row.*refund cannot be undone: closed/);
-  expect(await undo.report()).toMatchObject({ status: 'failed', counts: { waiting: 5, pending: 2 } });
-  for await (const { name } of client.artifacts.listRecords?.('undos') ?? [])
-    expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toContain('closed');
-  await client.undo({ tenant: 'outage' }, { token });
-  await until(async () => {
-    const { counts } = await undo.report();
-    return counts.undone === 2 && counts.waiting === 5;
-  }, 60_000);
-  broken.clear();
-  expect(await (await client.undo({ tenant: 'outage' }, { token })).result()).toMatchObject({ undone: 7 });
-  expect(undone.toSorted()).toEqual([...hopeless, 'n6', 'n7']);
-});
+longTest(
+  'five failures in a row stop the undo, and a repetition retries them and gets past hopeless runs',
+  async () => {
+    const hopeless = ['n1', 'n2', 'n3', 'n4', 'n5'];
+    await complete('plain', 'outage', 'n7', 'n6', ...hopeless);
+    for (const order of hopeless) broken.add(order);
+    const { token, ...undo } = await startUndo({ tenant: 'outage' }, 7, 3);
+    await expect(undo.result()).rejects.toThrow(/5 have failed in a row.*refund cannot be undone: closed/);
+    expect(await undo.report()).toMatchObject({ status: 'failed', counts: { waiting: 5, pending: 2 } });
+    for await (const { name } of client.artifacts.listRecords?.('undos') ?? [])
+      expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toContain('closed');
+    await client.undo({ tenant: 'outage' }, { token });
+    await until(async () => {
+      const { counts } = await undo.report();
+      return counts.undone === 2 && counts.waiting === 5;
+    }, 60_000);
+    broken.clear();
+    expect(await (await client.undo({ tenant: 'outage' }, { token })).result()).toMatchObject({ undone: 7 });
+    expect(undone.toSorted()).toEqual([...hopeless, 'n6', 'n7']);
+  },
+);
 
 test('a repetition leaves an effect of unknown outcome to a person', async () => {
   await complete('plain', 'unknown', 'u1', 'u2');
@@ -262,7 +272,7 @@ test('a repetition leaves an effect of unknown outcome to a person', async () =>
   await undo.result();
 });
 
-test('a cancellation stops only further starts, and a repetition continues', async () => {
+longTest('a cancellation stops only further starts, and a repetition continues', async () => {
   await complete('plain', 'stops', 'c1', 'slow1');
   const undo = await startUndo({ tenant: 'stops' }, 2, 1);
   await gates.pass('begun slow1');
@@ -302,7 +312,7 @@ test('a deleted task leaves no id, fails the undo, and holds the older tasks of 
     expect(gunzipSync((await client.artifacts.recall(name)) ?? '').toString()).not.toMatch(/\bd2\b/);
 });
 
-test('a batch whose rows were retried after the preview needs a new one', async () => {
+longTest('a batch whose rows were retried after the preview needs a new one', async () => {
   const options = { id: 'rows', task: 'plain', tenant: 'rows', rows: [{ order: 'r1' }, { order: 'r2' }] };
   broken.add('act r2');
   for await (const _ of await client.batch(options));
@@ -314,7 +324,7 @@ test('a batch whose rows were retried after the preview needs a new one', async 
   expect(await (await startUndo({ tenant: 'rows' }, 1)).result()).toMatchObject({ undone: 2 });
 });
 
-test('a map is undone through its caller, which waits if a row does', async () => {
+longTest('a map is undone through its caller, which waits if a row does', async () => {
   await complete('mapper', 'maps', 'm1');
   const selection = { tenant: 'maps', task: 'plain' };
   await until(async () => (await preview(selection, 1)).runs[0]?.called?.length === 1);
@@ -325,7 +335,7 @@ test('a map is undone through its caller, which waits if a row does', async () =
   expect([(await undo.result()).runs[0]?.id, undone]).toEqual(['m1', ['m1']]);
 });
 
-test('a repetition retries the waiting rows of a map', async () => {
+longTest('a repetition retries the waiting rows of a map', async () => {
   await complete('mapper', 'repeats', 'm2');
   const selection = { tenant: 'repeats', task: 'mapper' };
   broken.add('m2');
@@ -336,7 +346,7 @@ test('a repetition retries the waiting rows of a map', async () => {
   expect(undone).toEqual(['m2']);
 });
 
-test('turns are undone in order, and the preview names the later ones that stay', async () => {
+longTest('turns are undone in order, and the preview names the later ones that stay', async () => {
   const ids: string[] = [];
   for (const text of ['do refund t1', 'do refund t2', 'Thanks']) {
     const turn = await client.thread('ada', { agent: 'support', tenant: 'chat' }).send(text);
@@ -357,7 +367,7 @@ test('turns are undone in order, and the preview names the later ones that stay'
   expect(undone).toEqual(['t2', 't1']);
 });
 
-test('a job is undone through its turn, which is left alone while the job runs', async () => {
+longTest('a job is undone through its turn, which is left alone while the job runs', async () => {
   const turn = await client.thread('bob', { agent: 'support', tenant: 'jobs' }).send('do plain open');
   await turn.result();
   const selection = { tenant: 'jobs', agent: 'refund' };
@@ -371,20 +381,23 @@ test('a job is undone through its turn, which is left alone while the job runs',
   expect(undone).toEqual(['open']);
 });
 
-test('a turn has the place of its job in the order of a key, and later turns still go first', async () => {
-  const thread = client.thread('kim', { agent: 'support', tenant: 'late' });
-  for (const text of ['do caller k2', 'do refund later']) await (await thread.send(text)).result();
-  await complete('queued', 'late', 'k1');
-  const job = client.task(
-    (await preview({ tenant: 'late', task: 'caller' }, 0, 1)).left[0]?.called?.[0] ?? '',
-  );
-  await job.send('go');
-  await job.result();
-  await (await startUndo({ tenant: 'late', agent: 'refund' }, 3)).result();
-  expect(undone).toEqual(['later', 'k2', 'k1']);
-});
+longTest(
+  'a turn has the place of its job in the order of a key, and later turns still go first',
+  async () => {
+    const thread = client.thread('kim', { agent: 'support', tenant: 'late' });
+    for (const text of ['do caller k2', 'do refund later']) await (await thread.send(text)).result();
+    await complete('queued', 'late', 'k1');
+    const job = client.task(
+      (await preview({ tenant: 'late', task: 'caller' }, 0, 1)).left[0]?.called?.[0] ?? '',
+    );
+    await job.send('go');
+    await job.result();
+    await (await startUndo({ tenant: 'late', agent: 'refund' }, 3)).result();
+    expect(undone).toEqual(['later', 'k2', 'k1']);
+  },
+);
 
-test('an undo behind a task that waits for a message frees its slot', async () => {
+longTest('an undo behind a task that waits for a message frees its slot', async () => {
   await complete('queued', 'behind', 'g1', 'h1');
   const open = await client.start('holder', { order: 'h2' }, { id: 'h2', tenant: 'behind' });
   await until(async () => (await open.describe()).state.stack?.length === 1);
@@ -410,7 +423,7 @@ test('a fork is undone before its original, and their shared step once', async (
   expect(undone).toEqual(['f1 again', 'f1 again', 'f1']);
 });
 
-test('a replaced turn is undone after its replacement, and the report omits idle turns', async () => {
+longTest('a replaced turn is undone after its replacement, and the report omits idle turns', async () => {
   const thread = client.thread('eve', { agent: 'support', tenant: 'edits' });
   await (await thread.send('Hello')).result();
   await (await thread.send('do refund x1', { id: 'first' })).result();

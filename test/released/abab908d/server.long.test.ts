@@ -1,5 +1,5 @@
 import { defineArchiveTests } from './archive-tests';
 
-describe.each(['stored-encrypted'] as const)('%s', (store) => {
+describe.each(['stored', 'stored-encrypted'] as const)('%s', (store) => {
   defineArchiveTests(store);
 });

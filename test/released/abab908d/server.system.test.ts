@@ -1,5 +1,5 @@
 import { defineArchiveTests } from './archive-tests';
 
-describe.each(['stored', 'stored-encrypted-bucket'] as const)('%s', (store) => {
+describe.each(['stored-encrypted-bucket'] as const)('%s', (store) => {
   defineArchiveTests(store);
 });

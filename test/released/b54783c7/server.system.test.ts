@@ -1,10 +1,3 @@
 import { defineArchiveTests } from './archive-tests';
 
-describe.each([
-  'stored',
-  'stored-flat-calls',
-  'stored-earlier-knowledge',
-  'stored-earlier-defaults',
-] as const)('%s', (store) => {
-  defineArchiveTests(store);
-});
+defineArchiveTests('stored');

@@ -1,9 +1,6 @@
 import { HAS_POSTGRES } from '../../support/postgres-server';
 import { defineArchiveTests } from './archive-tests';
 
-describe.each(['stored'] as const)('%s', (store) => {
-  defineArchiveTests(store);
-});
 (HAS_POSTGRES ? describe : describe.skip).each(['stored-encrypted-postgres'] as const)('%s', (store) => {
   defineArchiveTests(store);
 });

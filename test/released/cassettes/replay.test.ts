@@ -7,6 +7,7 @@ import * as client from 'cadre/client';
 import * as testing from 'cadre/testing';
 import * as source from '../../../src';
 import * as sourceTesting from '../../../src/testing';
+import { IS_LONG } from '../../support/long-test';
 import { SOAK } from '../../support/size';
 import { replayScenario } from './play-scenario';
 import { RELEASES, listScenarios } from './scenarios';
@@ -47,7 +48,9 @@ describe.each(RELEASES.slice(FIRST_EXACT))('a cassette of %s', (release) => {
 
 describe.each(RELEASES.slice(0, FIRST_EXACT))('a cassette of %s', (release) => {
   const cassettes = readCassettes(release);
-  const scenarios = listScenarios(release).filter(({ title }) => !RECORD_AGAIN.test(`${release}: ${title}`));
+  const scenarios = listScenarios(release)
+    .filter(({ title }) => !RECORD_AGAIN.test(`${release}: ${title}`))
+    .filter(({ title }) => IS_LONG || release === 'b54783c7' || !SLOW.test(title));
   test.each(scenarios)('upgrades: $title', async (scenario) => {
     const upgraded = await replay(scenario, cassettes[scenario.title], 'upgrade');
     expect(upgraded.misses).toEqual([]);

@@ -6,6 +6,7 @@ import { electionId } from '../../../src/core/naming/names';
 import { EventFormatter } from '../../../src/format/event';
 import { until } from '../../support/cli';
 import { expectOneHolderATerm } from '../../support/election-log';
+import { longTest } from '../../support/long-test';
 import { TeamProcesses, logOf } from '../../support/team-processes';
 
 const IDLE_TIME = 1000;
@@ -86,7 +87,7 @@ describe('a task that needs no leader agent', () => {
     expect(term).toBeLessThanOrEqual((await team.sleeps(cadre)).term);
   });
 
-  test('does not keep the election awake', async () => {
+  longTest('does not keep the election awake', async () => {
     const cadre = 'bustling';
     await team.workerOf({ cadre, lease });
     const slept = new AbortController();
@@ -100,7 +101,7 @@ describe('a task that needs no leader agent', () => {
   });
 });
 
-test("a task's worker wakes the election without a candidate's help", async () => {
+longTest("a task's worker wakes the election without a candidate's help", async () => {
   const cadre = 'requested';
   const [, candidate] = await Promise.all([
     team.workerOf({ cadre, roles: ['workflows', 'agents'] }),
@@ -113,7 +114,7 @@ test("a task's worker wakes the election without a candidate's help", async () =
   expect(await team.election(cadre)).not.toHaveProperty('leader');
 });
 
-test('a candidate finds a decision for which nothing has woken the election', async () => {
+longTest('a candidate finds a decision for which nothing has woken the election', async () => {
   const cadre = 'unwoken';
   // Like a worker of 0.6.0, this one has no sink.
   await team.workerOf({ cadre, roles: ['workflows', 'agents'], leadership: 'elected' });
@@ -135,7 +136,7 @@ test('a decision that takes longer than the idle time keeps its term', async () 
   expect(team.acts('planner', cadre).map(({ what }) => what)).toEqual(['began', 'waits', 'ended']);
 });
 
-test('decisions that arrive while the leader steps down are each made once', async () => {
+longTest('decisions that arrive while the leader steps down are each made once', async () => {
   const cadre = 'racing';
   await Promise.all([team.workerOf({ cadre, lease }), team.workerOf({ cadre, lease })]);
   const offsets = [-120, -80, -50, -25, 0, 25];
@@ -161,7 +162,7 @@ test('the next task completes if the last leader was killed during the sleep', a
   expect(last.leader).not.toMatch(new RegExp(`^${planned?.pid}@`));
 });
 
-test.each([
+longTest.each([
   ['explicit', { leadership: 'elected' }],
   ['hooked', { onTerm: true }],
 ] as const)('the %s election of a worker with %j stays awake', async (cadre, options) => {
@@ -198,7 +199,7 @@ describe('a program that asks for the leader', () => {
     }
   });
 
-  test('can make the next leader resign if the first one steps down during the request', async () => {
+  longTest('can make the next leader resign if the first one steps down during the request', async () => {
     const cadre = 'crossing';
     await team.workerOf({ cadre, lease });
     const { term } = await team.sleeps(cadre);
@@ -237,7 +238,7 @@ describe('a program that asks for the leader', () => {
     expect(starts).toHaveBeenCalledTimes(1);
   });
 
-  test('does not wake an election whose candidates have ended', async () => {
+  longTest('does not wake an election whose candidates have ended', async () => {
     const cadre = 'deserted';
     await team.workerOf({ cadre });
     const { term } = await team.sleeps(cadre);

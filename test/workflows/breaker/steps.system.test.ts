@@ -26,6 +26,7 @@ import { agent } from '../../support/agents';
 import { waitForAnswers } from '../../support/breaker-answers';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
+import { longTest } from '../../support/long-test';
 
 /** Behaviour of an agent's provider, by the agent's name. */
 class Provider {
@@ -363,44 +364,56 @@ test.concurrent('a saga that waits for a breaker does not undo a step that never
   expect(down).toMatchObject([{ step: 'a', state: 'undone' }]);
 });
 
-test.concurrent('a saga that waits for a breaker undoes a started step with an unknown outcome when its time is over', async () => {
-  const waiting = await saga([doing('b', 'long-too')], { timeLimit: TIME_LIMIT });
-  await waitsBegun(waiting);
-  await expect(waiting.result()).rejects.toMatchObject({ type: 'TimeLimitReached' });
-  expect(undoneOf(waiting)).toEqual(['b unknown']);
-  await stateOf(waiting);
-});
+longTest.concurrent(
+  'a saga that waits for a breaker undoes a started step with an unknown outcome when its time is over',
+  async () => {
+    const waiting = await saga([doing('b', 'long-too')], { timeLimit: TIME_LIMIT });
+    await waitsBegun(waiting);
+    await expect(waiting.result()).rejects.toMatchObject({ type: 'TimeLimitReached' });
+    expect(undoneOf(waiting)).toEqual(['b unknown']);
+    await stateOf(waiting);
+  },
+);
 
-test.concurrent('a saga that waits for a breaker is resumed after a terminate, and undoes only the steps that had started', async () => {
-  await open('long');
-  const never = await saga([doing('a', 'does'), doing('b', 'long')]);
-  await waits(never);
-  await environment.client.workflow.getHandle(never.id).terminate();
-  const resumed = await client.resumeSaga(never.id);
-  await expect(resumed.result()).rejects.toMatchObject({ type: 'TerminatedBefore' });
-  expect(undoneOf(resumed)).toEqual(['a completed']);
-  await stateOf(resumed);
-});
+longTest.concurrent(
+  'a saga that waits for a breaker is resumed after a terminate, and undoes only the steps that had started',
+  async () => {
+    await open('long');
+    const never = await saga([doing('a', 'does'), doing('b', 'long')]);
+    await waits(never);
+    await environment.client.workflow.getHandle(never.id).terminate();
+    const resumed = await client.resumeSaga(never.id);
+    await expect(resumed.result()).rejects.toMatchObject({ type: 'TerminatedBefore' });
+    expect(undoneOf(resumed)).toEqual(['a completed']);
+    await stateOf(resumed);
+  },
+);
 
-test.concurrent('a saga that waits for a breaker ends at once if another of its steps fails', async () => {
-  await open('long');
-  const failing = await task([doing('a', 'long'), doing('b', 'broken')]);
-  await expect(failing.result()).rejects.toMatchObject({ type: 'StepFailed' });
-  expect(undoneOf(failing)).toEqual([]);
-  await stateOf(failing);
-});
+longTest.concurrent(
+  'a saga that waits for a breaker ends at once if another of its steps fails',
+  async () => {
+    await open('long');
+    const failing = await task([doing('a', 'long'), doing('b', 'broken')]);
+    await expect(failing.result()).rejects.toMatchObject({ type: 'StepFailed' });
+    expect(undoneOf(failing)).toEqual([]);
+    await stateOf(failing);
+  },
+);
 
-test.concurrent('a saga that waits for a breaker can undo a step whose agent has an open breaker', async () => {
-  await open('mailing');
-  provider('mailing').down = false;
-  const failing = await saga([
-    doing('a', 'deputy', { compensate: { agent: 'mailing' } }),
-    doing('b', 'broken'),
-  ]);
-  await expect(failing.result()).rejects.toMatchObject({ type: 'StepFailed' });
-  expect(await ofType(failing, 'compensated')).toHaveLength(1);
-  await stateOf(failing);
-});
+longTest.concurrent(
+  'a saga that waits for a breaker can undo a step whose agent has an open breaker',
+  async () => {
+    await open('mailing');
+    provider('mailing').down = false;
+    const failing = await saga([
+      doing('a', 'deputy', { compensate: { agent: 'mailing' } }),
+      doing('b', 'broken'),
+    ]);
+    await expect(failing.result()).rejects.toMatchObject({ type: 'StepFailed' });
+    expect(await ofType(failing, 'compensated')).toHaveLength(1);
+    await stateOf(failing);
+  },
+);
 
 test.concurrent('a step that needs another approval keeps its attempts and its checkpoint', async () => {
   provider('brief-asked').down = true;
@@ -449,14 +462,14 @@ test.concurrent('a fallback needs its own approval', async () => {
   await stateOf(asking);
 });
 
-test.concurrent('a fallback leaves no waiting entry in the timeline', async () => {
+longTest.concurrent('a fallback leaves no waiting entry in the timeline', async () => {
   await open('relied');
   const done = await saga([doing('a', 'relied')]);
   await done.result();
   expect(sagaTimeline(await log(done)).up.filter(({ state }) => state === 'waiting')).toEqual([]);
 });
 
-test.concurrent('a fallback does not count as a reassignment by the leader', async () => {
+longTest.concurrent('a fallback does not count as a reassignment by the leader', async () => {
   await open('chained-2');
   await open('chained');
   const given = await task([doing('a', 'chained')]);
@@ -464,17 +477,20 @@ test.concurrent('a fallback does not count as a reassignment by the leader', asy
   await stateOf(given);
 });
 
-test.concurrent('a custom workflow with a saga undoes a step that may have happened when it no longer waits for it', async () => {
-  const going = await own('impatient', { agent: 'long-own' });
-  await waitsBegun(going);
-  const handle = environment.client.workflow.getHandle(going.id);
-  await handle.signal('moveOn');
-  await handle.result();
-  expect(undoneOf(going)).toEqual(['one unknown']);
-  await stateOf(going);
-});
+longTest.concurrent(
+  'a custom workflow with a saga undoes a step that may have happened when it no longer waits for it',
+  async () => {
+    const going = await own('impatient', { agent: 'long-own' });
+    await waitsBegun(going);
+    const handle = environment.client.workflow.getHandle(going.id);
+    await handle.signal('moveOn');
+    await handle.result();
+    expect(undoneOf(going)).toEqual(['one unknown']);
+    await stateOf(going);
+  },
+);
 
-test.concurrent('a custom workflow with a saga also undoes it if it continues to a pivot', async () => {
+longTest.concurrent('a custom workflow with a saga also undoes it if it continues to a pivot', async () => {
   const going = await own('impatientPivot', { agent: 'long-pivot' });
   await waitsBegun(going);
   const handle = environment.client.workflow.getHandle(going.id);
@@ -484,13 +500,16 @@ test.concurrent('a custom workflow with a saga also undoes it if it continues to
   await stateOf(going);
 });
 
-test.concurrent('a custom workflow with a saga ends at once if a step fails while another waits', async () => {
-  await open('long');
-  const going = await own('beside', { agent: 'long' });
-  await expect(environment.client.workflow.getHandle(going.id).result()).rejects.toThrow('failed');
-  expect(undoneOf(going)).toEqual([]);
-  await stateOf(going);
-});
+longTest.concurrent(
+  'a custom workflow with a saga ends at once if a step fails while another waits',
+  async () => {
+    await open('long');
+    const going = await own('beside', { agent: 'long' });
+    await expect(environment.client.workflow.getHandle(going.id).result()).rejects.toThrow('failed');
+    expect(undoneOf(going)).toEqual([]);
+    await stateOf(going);
+  },
+);
 
 test.concurrent('a custom workflow with a saga needs a separate approval for a fallback', async () => {
   await open('relied');
@@ -501,7 +520,7 @@ test.concurrent('a custom workflow with a saga needs a separate approval for a f
   await stateOf(going);
 });
 
-test.concurrent('a refused pivot does not use its fallback after the saga was cancelled', async () => {
+longTest.concurrent('a refused pivot does not use its fallback after the saga was cancelled', async () => {
   await open('relying');
   const blocking = await saga([doing('holds', 'gate')]);
   await until(() => gate.open !== undefined);
@@ -516,7 +535,7 @@ test.concurrent('a refused pivot does not use its fallback after the saga was ca
   await stateOf(cancelled);
 });
 
-test.concurrent('a pivot that never started stops waiting when the saga is cancelled', async () => {
+longTest.concurrent('a pivot that never started stops waiting when the saga is cancelled', async () => {
   await open('long');
   const waiting = await saga([doing('a', 'does'), doing('b', 'long', { kind: 'pivot' })]);
   await waits(waiting);
@@ -526,7 +545,7 @@ test.concurrent('a pivot that never started stops waiting when the saga is cance
   await stateOf(waiting);
 });
 
-test.concurrent('a pivot that has started stays with its agent, and a cancel has no effect', async () => {
+longTest.concurrent('a pivot that has started stays with its agent, and a cancel has no effect', async () => {
   provider('pivotal').down = true;
   const waiting = await saga([doing('a', 'does'), doing('b', 'pivotal', { kind: 'pivot' })]);
   await waitsBegun(waiting);
@@ -538,7 +557,7 @@ test.concurrent('a pivot that has started stays with its agent, and a cancel has
   await stateOf(waiting);
 });
 
-test.concurrent('a pivot lets later steps wait on, even if the saga is cancelled', async () => {
+longTest.concurrent('a pivot lets later steps wait on, even if the saga is cancelled', async () => {
   provider('after-pivot').down = true;
   const waiting = await saga([
     doing('a', 'does', { kind: 'pivot' }),
@@ -552,7 +571,7 @@ test.concurrent('a pivot lets later steps wait on, even if the saga is cancelled
   await stateOf(waiting);
 });
 
-test.concurrent('a pivot lets later steps keep their attempts over a terminate', async () => {
+longTest.concurrent('a pivot lets later steps keep their attempts over a terminate', async () => {
   provider('terminated').down = true;
   const cut = await saga([
     doing('a', 'does', { kind: 'pivot' }),
@@ -570,7 +589,7 @@ test.concurrent('a pivot lets later steps keep their attempts over a terminate',
   await stateOf(resumed);
 });
 
-test.concurrent('a pivot that was refused can be reassigned by the leader', async () => {
+longTest.concurrent('a pivot that was refused can be reassigned by the leader', async () => {
   await open('strict');
   const given = await task([doing('a', 'strict', { kind: 'pivot' })]);
   expect(await given.result()).toEqual({ a: 'written' });
@@ -599,14 +618,17 @@ const vote = (agents: string[], more: object = {}): object => ({
   vote: { agents, choices: ['yes', 'no'], ...more },
 });
 
-test.concurrent('a vote whose voters all wait is decided by the leader when its time is over', async () => {
-  await open('long');
-  const voting = await task([vote(['long', 'long', 'long'], { timeLimit: 1000 })]);
-  await expect(voting.result()).rejects.toMatchObject({ type: 'StepFailed' });
-  await stateOf(voting);
-});
+longTest.concurrent(
+  'a vote whose voters all wait is decided by the leader when its time is over',
+  async () => {
+    await open('long');
+    const voting = await task([vote(['long', 'long', 'long'], { timeLimit: 1000 })]);
+    await expect(voting.result()).rejects.toMatchObject({ type: 'StepFailed' });
+    await stateOf(voting);
+  },
+);
 
-test.concurrent('a vote ends at once if its task is cancelled', async () => {
+longTest.concurrent('a vote ends at once if its task is cancelled', async () => {
   await open('long');
   const voting = await task([vote(['long', 'yes', 'long'])]);
   await logged(voting, 'ballotRefused', 2);
@@ -621,31 +643,34 @@ test.concurrent('a vote can be decided by fallbacks', async () => {
   await stateOf(voting);
 });
 
-test.concurrent('a vote counts voters with a final refusal as invalid', async () => {
+longTest.concurrent('a vote counts voters with a final refusal as invalid', async () => {
   await open('strict');
   const voting = await task([vote(['strict', 'yes', 'yes'])]);
   expect(await voting.result()).toMatchObject({ v: { choice: 'yes' } });
   await stateOf(voting);
 });
 
-test.concurrent('a new deployment can make a step wait for a breaker that the task does not know, and assigns no step to a removed agent', async () => {
-  const waiting = await saga([doing('a', 'later', { approval: {} })]);
-  const falling = await saga([doing('a', 'before', { approval: {} })]);
-  for (const one of [waiting, falling]) await logged(one, 'approvalRequested');
-  const now = [guarded('later', 300, { pool: 'deployed' }), guarded('before', 300, { pool: 'deployed' })];
-  await startWorker(now, { roles: ['agents'], serve: ['deployed'] });
-  for (const one of [waiting, falling]) {
-    const { hash } = await one.question('a');
-    await one.answer('a', 'yes', { hash });
-  }
-  await waits(waiting, 2);
-  provider('later').down = false;
-  expect(await waiting.result()).toEqual({ a: 'answered' });
-  await logged(falling, 'stepFellBack');
-  const { hash } = await falling.question('a');
-  await falling.answer('a', 'yes', { hash });
-  await expect(falling.result()).rejects.toMatchObject({ details: { failed: { agent: 'gone' } } });
-});
+longTest.concurrent(
+  'a new deployment can make a step wait for a breaker that the task does not know, and assigns no step to a removed agent',
+  async () => {
+    const waiting = await saga([doing('a', 'later', { approval: {} })]);
+    const falling = await saga([doing('a', 'before', { approval: {} })]);
+    for (const one of [waiting, falling]) await logged(one, 'approvalRequested');
+    const now = [guarded('later', 300, { pool: 'deployed' }), guarded('before', 300, { pool: 'deployed' })];
+    await startWorker(now, { roles: ['agents'], serve: ['deployed'] });
+    for (const one of [waiting, falling]) {
+      const { hash } = await one.question('a');
+      await one.answer('a', 'yes', { hash });
+    }
+    await waits(waiting, 2);
+    provider('later').down = false;
+    expect(await waiting.result()).toEqual({ a: 'answered' });
+    await logged(falling, 'stepFellBack');
+    const { hash } = await falling.question('a');
+    await falling.answer('a', 'yes', { hash });
+    await expect(falling.result()).rejects.toMatchObject({ details: { failed: { agent: 'gone' } } });
+  },
+);
 
 test.concurrent('a worker that stops during a probe releases the permit, and uses up no attempt', async () => {
   waitForAnswers(TemporalBreakers, 'handed');
@@ -664,7 +689,7 @@ test.concurrent('a worker that stops during a probe releases the permit, and use
   await until(async () => (await client.breakers.read('handed')).kind === 'closed');
 });
 
-test.concurrent('a worker that stops while calls ask the breaker loses none of them', async () => {
+longTest.concurrent('a worker that stops while calls ask the breaker loses none of them', async () => {
   const both = provider('asking');
   let stop = await startPool('asking', both);
   const all = await Promise.all([1, 2, 3, 4].map(() => saga([doing('a', 'asking')])));

@@ -4,6 +4,7 @@ import { type AgentContext, ApplicationFailure, defineTask } from '../../../src'
 import type { RunContext } from '../../../src/activities/run/run-context';
 import { agent } from '../../support/agents';
 import { Gates } from '../../support/gates';
+import { IS_LONG, longTest } from '../../support/long-test';
 import { SOAK } from '../../support/size';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
@@ -253,10 +254,12 @@ const PATHS: Record<string, () => Promise<unknown>> = {
   },
 };
 
-const CASES = Object.keys(PATHS).flatMap((path) => [
-  [path, {}] as const,
-  [path, { tenant: 'acme' }] as const,
-]);
+/** The paths that CI also runs with a tenant. */
+const TENANT_PATHS = ['the next step', 'a call', 'a row of a map', 'a call after a resume'];
+const CASES = Object.keys(PATHS).flatMap((path) => {
+  const scopes = IS_LONG || TENANT_PATHS.includes(path) ? [{}, { tenant: 'acme' }] : [{}];
+  return scopes.map((scope) => [path, scope] as const);
+});
 
 test.each(CASES)('%s sees the earlier changes, and replaces them %j', async (path, scope) => {
   ofTenant = scope;
@@ -301,7 +304,7 @@ test("a fork does not save a reused delegate's value for a user who was deleted 
   expect(await readSaved()).toMatchObject([{ status: 'shipped' }, OPEN]);
 });
 
-test('a call that a fork does not reuse does not hide the new note of its lead', async () => {
+longTest('a call that a fork does not reuse does not hide the new note of its lead', async () => {
   let isFixed = false;
   const script = act(async (context) => {
     write(context, isFixed ? 'cancelled' : 'open');
@@ -315,7 +318,7 @@ test('a call that a fork does not reuse does not hide the new note of its lead',
   expect([reads.checking, await readSaved()]).toMatchObject([[cancelled], cancelled]);
 });
 
-test('a removal counts although a discarded step has removed the entry before', async () => {
+longTest('a removal counts although a discarded step has removed the entry before', async () => {
   const fails = act(({ call }) => call(clerk, ships).then(() => Promise.reject(broken())));
   await complete(async ({ call }) => {
     await call(lead, opens);
@@ -356,7 +359,7 @@ test('a lead does not replace the values of a failed call, which it has not seen
   expect(await readSaved()).toMatchObject(both({ status: 'cancelled', values: ['cancelled'] }));
 });
 
-test('a task replaces the value of the task for which it has waited in a queue', async () => {
+longTest('a task replaces the value of the task for which it has waited in a queue', async () => {
   const first = act((context) => gates.pass(user).then(() => write(context, 'first')));
   const holds = act(() => gates.open(`at ${user}`));
   const second = act((context) => write(context, 'second'));
@@ -478,7 +481,7 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
     expect(await readValues()).toEqual(both(['a', 'b']));
   });
 
-  test("of a task's own rows, unless it writes after their map", async () => {
+  longTest("of a task's own rows, unless it writes after their map", async () => {
     const [before, rows] = [makeParallelRows('before'), makeParallelRows('parallel')];
     await complete(async ({ call, map }) => [(await map(work, before)).completed, await call(lead, mine)]);
     expect(await readValues()).toEqual(both(['mine']));
@@ -489,7 +492,7 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
     expect(await readValues()).toEqual(both(['a', 'b', 'mine']));
   });
 
-  test('and the undo of both tasks restores the value before them', async () => {
+  longTest('and the undo of both tasks restores the value before them', async () => {
     const slow = await start(blind);
     const other = await overtake(slow.result());
     await (await other.undo()).result();
@@ -499,7 +502,7 @@ describe.each([{}, { tenant: 'acme' }])('a save keeps the concurrent values of a
   });
 });
 
-test("a task that fails after a map keeps the team's values that the rows had replaced", async () => {
+longTest("a task that fails after a map keeps the team's values that the rows had replaced", async () => {
   const failed = complete(async ({ call, map }) => {
     await call(lead, opens);
     await map(work, [shipsInRow]);
@@ -509,7 +512,7 @@ test("a task that fails after a map keeps the team's values that the rows had re
   expect(await readSaved()).toEqual([OPEN, { values: [], flags: [], changes: 0 }]);
 });
 
-test('a task that is resumed after a map, and then fails, keeps those values too', async () => {
+longTest('a task that is resumed after a map, and then fails, keeps those values too', async () => {
   const failed = resumeAfter(2, async ({ call, map }) => {
     await call(lead, opens);
     await map(work, [shipsInRow]);
@@ -535,7 +538,7 @@ describe('after a map that was given up', () => {
     expect(await readSaved()).toEqual(both(OPEN));
   });
 
-  test('a removal counts although a row has removed the entry before', async () => {
+  longTest('a removal counts although a row has removed the entry before', async () => {
     await complete(async ({ call }) => {
       await call(lead, opens);
       await call(work, failsAfterMap).catch(() => null);
@@ -545,7 +548,7 @@ describe('after a map that was given up', () => {
   });
 });
 
-test('the aggregator sees the changes of all steps', async () => {
+longTest('the aggregator sees the changes of all steps', async () => {
   const steps = [
     { id: 'open', agent: 'lead', instruction: 'Open', input: opens },
     { id: 'ship', agent: 'clerk', instruction: 'Ship', input: ships, needs: ['open'] },
@@ -555,7 +558,7 @@ test('the aggregator sees the changes of all steps', async () => {
   expect(await task.result()).toEqual({ aggregate: 'shipped' });
 });
 
-test('a row with a lower term does not replace the value of its task', async () => {
+longTest('a row with a lower term does not replace the value of its task', async () => {
   const assign = (term: number) => act(({ knowledge }) => knowledge.register(user).assign(term, { term }));
   const [high, low] = [assign(2), assign(1)];
   const row = run(({ call }) => call(clerk, low));
@@ -563,7 +566,7 @@ test('a row with a lower term does not replace the value of its task', async () 
   expect(await readSaved()).toMatchObject([{ status: 2 }, {}]);
 });
 
-test('parallel branches of a lead read the same in each attempt', async () => {
+longTest('parallel branches of a lead read the same in each attempt', async () => {
   const seen = new Set<string>();
   const note = async (where: string, context: AgentContext) =>
     seen.add(`${where} ${(await context.knowledge.register(user).value()) as string}`);
