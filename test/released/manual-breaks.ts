@@ -26,7 +26,7 @@ export const MANUAL_BREAKS: readonly ManualBreak[] = [
   {
     check: 'runs',
     at: 'docs/guides/required-work.md:57: $ cadre run holiday --id sold-out',
-    changelog: 'Warnings, `WorkIncomplete` and `cadre doctor` advise',
+    changelog: 'The message of `WorkIncomplete` and some warnings advise',
   },
   {
     check: 'runs',
