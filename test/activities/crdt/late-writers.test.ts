@@ -10,6 +10,7 @@ import type { ArtifactStore } from '../../../src/storage/artifact-store';
 import { TenantStore } from '../../../src/storage/knowledge/tenant-store';
 import { UserStore } from '../../../src/storage/knowledge/user-store';
 import { DeletingMemory } from '../../storage/knowledge/deleting-memory';
+import { isAllowedForFunction } from '../../support/function-role';
 
 const OPTIONS = { root: 'task/run', id: 'save', task: 'task' };
 /** More writes than a head recognises. */
@@ -169,6 +170,24 @@ describe.each([
       );
       expect(artifacts.text).not.toContain('secret');
     }));
+
+  test('the role of a function lets a save remove what it has written after a deletion', async () => {
+    const removed: string[] = [];
+    await forEachPause(async (artifacts, run) => {
+      await owner.write(artifacts, 'first', VISIT);
+      await run(
+        (store) => {
+          store.removeRecords = (folder) => (removed.push(folder), artifacts.removeRecords(folder));
+          return owner.save(store, CREDIT);
+        },
+        () => owner.open(artifacts).delete('deletion'),
+      );
+    });
+    expect(removed).not.toEqual([]);
+    expect(removed.filter((folder) => !isAllowedForFunction('s3:DeleteObject', `cadre/${folder}/1`))).toEqual(
+      [],
+    );
+  });
 });
 
 test('a save that has changed nothing changes nothing when it is repeated', async () => {

@@ -72,8 +72,11 @@ const LOG_GROUP = {
   Properties: { LogGroupName: sub('/aws/lambda/${AWS::StackName}'), RetentionInDays: 30 },
 };
 
-/** Workers remove a user's replaced knowledge, damaged copies, uploads that a task has taken over, and their locks. */
-const REMOVED_BY_WORKERS = ['knowledge/', 'copies/', 'owners/upload-', 'mcp-refreshes/'];
+/**
+ * Workers remove a user's replaced knowledge, a save that arrives after its tenant's deletion, damaged copies, uploads
+ * that a task has taken over, and their locks.
+ */
+const REMOVED_BY_WORKERS = ['knowledge/', 'tenant-knowledge/', 'copies/', 'owners/upload-', 'mcp-refreshes/'];
 
 const EXECUTION_ROLE = role({ Principal: { Service: 'lambda.amazonaws.com' } }, [
   allow(['logs:CreateLogStream', 'logs:PutLogEvents'], '${LogGroup.Arn}'),
