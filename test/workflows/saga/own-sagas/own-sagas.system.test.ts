@@ -1,6 +1,6 @@
 // Custom workflows use the class Saga on a real server. `own-sagas.long.test.ts` has the rarer cases.
 import { until } from '../../../support/cli';
-import { close, endOf, open, start } from './stage';
+import { close, endOf, open, start, stateOf } from './stage';
 
 beforeAll(open);
 afterAll(close);
