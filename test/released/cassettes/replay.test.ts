@@ -18,8 +18,10 @@ type Scenario = ReturnType<typeof listScenarios>[number];
 const RECORD_AGAIN = /^0\.1\.0: (last call|output with tools, compatible)/;
 /** Scenarios that start a server or a process. They are not replayed after their upgrade. */
 const SLOW = /^(chat|voters|planner on a server|delegate that is replaced|MCP)/;
+/** The oldest and the newest release whose cassettes need an upgrade. CI leaves out those between them. */
+const OLDEST_AND_NEWEST = ['0.1.0', 'b54783c7'];
 /** The releases whose cassettes are also replayed after their upgrade. */
-const REPLAYED_AGAIN: readonly string[] = SOAK ? RELEASES : ['0.1.0', 'b54783c7'];
+const REPLAYED_AGAIN: readonly string[] = SOAK ? RELEASES : OLDEST_AND_NEWEST;
 /** The position of 0.8.0, whose cassettes are the first that need no upgrade. */
 const FIRST_EXACT = RELEASES.indexOf('8f14125f');
 
@@ -46,11 +48,9 @@ describe.each(RELEASES.slice(FIRST_EXACT))('a cassette of %s', (release) => {
   });
 });
 
-describe.each(RELEASES.slice(0, FIRST_EXACT))('a cassette of %s', (release) => {
+describe.each(IS_LONG ? RELEASES.slice(0, FIRST_EXACT) : OLDEST_AND_NEWEST)('a cassette of %s', (release) => {
   const cassettes = readCassettes(release);
-  const scenarios = listScenarios(release)
-    .filter(({ title }) => !RECORD_AGAIN.test(`${release}: ${title}`))
-    .filter(({ title }) => IS_LONG || release === 'b54783c7' || !SLOW.test(title));
+  const scenarios = listScenarios(release).filter(({ title }) => !RECORD_AGAIN.test(`${release}: ${title}`));
   test.each(scenarios)('upgrades: $title', async (scenario) => {
     const upgraded = await replay(scenario, cassettes[scenario.title], 'upgrade');
     expect(upgraded.misses).toEqual([]);
@@ -59,7 +59,7 @@ describe.each(RELEASES.slice(0, FIRST_EXACT))('a cassette of %s', (release) => {
   });
 });
 
-describe.each(['0.1.0', 'b54783c7'])('an upgraded cassette of %s', (release) => {
+describe.each(OLDEST_AND_NEWEST)('an upgraded cassette of %s', (release) => {
   const titles = /^(tools|repaired output|file tools),/;
   const scenarios = listScenarios(release).filter(({ title }) => titles.test(title));
   test.each(scenarios)('notices changed instructions: $title', async (scenario) => {
