@@ -15,6 +15,7 @@ import { type LeaderReport, readLeader, sleepsWell } from '../../../client/elect
 import { NEXT_DECISION_ELECTS } from '../../../core/election/details';
 import { IDLE_TIME, heartbeatsPerMonth } from '../../../core/election/election';
 import { NEEDS_ATTENTION_ATTRIBUTE, agentQueue, taskQueue } from '../../../core/naming/names';
+import { GENERATION } from '../../../core/team/generation';
 import { openLedger } from '../../../storage/ledger/open-ledger';
 import { buildId } from '../../../workers/build-id';
 import type { LoadedConfig } from '../../../assembly/config';
@@ -176,9 +177,13 @@ function idleFinding(
   return billed ? { check: 'idle', kind: 'warning', ...electionPrice(lease) } : ok('idle', message);
 }
 
-function pollerFinding(identity: string): Finding {
-  const build = parseIdentity(identity)?.build;
+export function pollerFinding(identity: string): Finding {
+  const { build, generation = 0 } = parseIdentity(identity) ?? {};
   if (build === buildId()) return ok('worker', identity);
+  if (build !== undefined && generation < GENERATION) {
+    const fix = 'Deploy the workers of this release, and stop this one. They then continue its tasks.';
+    return { check: 'worker', kind: 'warning', message: `${identity} is of an earlier release`, fix };
+  }
   const message = `${identity} is ${build === undefined ? 'not a worker of Cadre' : `of another build than ${buildId()}`}`;
   const fix =
     'Stop it, or choose another name for this cadre with --cadre: other builds may not be able to continue your tasks.';
