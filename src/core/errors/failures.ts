@@ -327,7 +327,7 @@ export const FAILURES = {
     retryable: false,
     fix: "Use a file from `cadre export ID`, or a JSON history from Temporal's tools.",
   },
-  TaskExists: { retryable: false, fix: 'Choose another id, or omit it to get a new one.' },
+  TaskExists: { retryable: false, fix: 'Use the existing task or batch, or pass a new id.' },
   ForkRefused: { retryable: false, fix: 'Fork at another event. `cadre log` lists them.' },
   DeletionRefused: { retryable: false, fix: 'End or delete what still needs the data, then try again.' },
   DeletionUnfinished: { retryable: true, fix: 'Run the same command again.' },
