@@ -12,6 +12,7 @@ import { DOWN, calling, resultsIn } from './loop/attempts';
 import { agent, step } from '../support/agents';
 import { Gates } from '../support/gates';
 import { until } from '../support/cli';
+import { longTest } from '../support/long-test';
 import { type ServerCadre, startServerCadre } from '../support/server-cadre';
 import { logOf } from '../support/team-processes';
 import { ApplicationFailure } from '@temporalio/common';
@@ -206,13 +207,13 @@ test.concurrent('by default, each call has five attempts', async () => {
   );
 });
 
-test.concurrent('calls that every attempt makes again are no progress', async () => {
+longTest.concurrent('calls that every attempt makes again are no progress', async () => {
   scripts.set('dated', () => DOWN);
   await expect((await start('dated')).result()).rejects.toThrow('503');
   expect(requestsOf('dated')).toHaveLength(5);
 });
 
-test.concurrent('`onOpen` does not take a healthy step from its agent halfway', async () => {
+longTest.concurrent('`onOpen` does not take a healthy step from its agent halfway', async () => {
   scripts.set('leaving', byTurn(...pages(1)));
   const healthy = await start('leaving');
   await until(() => didIn('leaving').length === 1);
@@ -222,21 +223,24 @@ test.concurrent('`onOpen` does not take a healthy step from its agent halfway', 
   expect(await healthy.result()).toEqual({ s: 'done' });
 });
 
-test.concurrent('an explicit number of attempts applies to the whole step', async () => {
+longTest.concurrent('an explicit number of attempts applies to the whole step', async () => {
   scripts.set('counted', failingTwice(byTurn(...pages(5))));
   await expect((await start('counted')).result()).rejects.toThrow('503');
   expect(requestsOf('counted')).toHaveLength(4);
 });
 
-test.concurrent('a step that makes progress outlasts the time limit of a call and of an attempt', async () => {
-  scripts.set('slow', longerThanAnAttempt);
-  const task = await start('slow');
-  expect(await task.result()).toEqual({ s: 'done' });
-  expect(requestsOf('slow')).toHaveLength(27);
-  expect((await logOf(task)).some(({ type }) => type === 'stepHandedBack')).toBe(true);
-});
+longTest.concurrent(
+  'a step that makes progress outlasts the time limit of a call and of an attempt',
+  async () => {
+    scripts.set('slow', longerThanAnAttempt);
+    const task = await start('slow');
+    expect(await task.result()).toEqual({ s: 'done' });
+    expect(requestsOf('slow')).toHaveLength(27);
+    expect((await logOf(task)).some(({ type }) => type === 'stepHandedBack')).toBe(true);
+  },
+);
 
-test.concurrent('`scheduleToClose` limits all attempts of a step that makes progress', async () => {
+longTest.concurrent('`scheduleToClose` limits all attempts of a step that makes progress', async () => {
   scripts.set('limited', longerThanAnAttempt);
   await expect((await start('limited')).result()).rejects.toThrow(/Timed out/);
   expect(requestsOf('limited').length).toBeLessThanOrEqual(19);
@@ -250,13 +254,13 @@ test.concurrent('a tool that hangs is tried again after the time limit of a call
   expect(JSON.stringify(await logOf(task))).toContain('A call of a model or a tool took longer than 10 s');
 });
 
-test.concurrent('a model that hangs leaves the call to the next one', async () => {
+longTest.concurrent('a model that hangs leaves the call to the next one', async () => {
   scripts.set('hanging', () => ({ kind: 'hang' }));
   expect(await (await start('hanging')).result()).toEqual({ s: 'done' });
   expect([requestsOf('hanging').length, requestsOf('awake').length]).toEqual([1, 1]);
 });
 
-test.concurrent('a long step with quick calls does not open the breaker', async () => {
+longTest.concurrent('a long step with quick calls does not open the breaker', async () => {
   scripts.set('healthy', byTurn(...pages(1)));
   await (await start('healthy')).result();
   const next = await start('healthy');
@@ -264,15 +268,18 @@ test.concurrent('a long step with quick calls does not open the breaker', async 
   expect((await logOf(next)).filter(({ type }) => type === 'stepRefused')).toEqual([]);
 });
 
-test.concurrent('the first task falls back, and an open breaker spares later ones the first model', async () => {
-  scripts.set('first', () => DOWN);
-  for (let count = 0; count < 5; count += 1)
-    expect(await (await start('first')).result()).toEqual({ s: 'done' });
-  expect(requestsOf('second')).toHaveLength(5);
-  expect(requestsOf('first').length).toBeLessThan(5);
-});
+longTest.concurrent(
+  'the first task falls back, and an open breaker spares later ones the first model',
+  async () => {
+    scripts.set('first', () => DOWN);
+    for (let count = 0; count < 5; count += 1)
+      expect(await (await start('first')).result()).toEqual({ s: 'done' });
+    expect(requestsOf('second')).toHaveLength(5);
+    expect(requestsOf('first').length).toBeLessThan(5);
+  },
+);
 
-test.concurrent('an attempt gets only the latest results of its delegates', async () => {
+longTest.concurrent('an attempt gets only the latest results of its delegates', async () => {
   scripts.set(
     'boss',
     byTurn(...Array.from({ length: 12 }, (_, n) => calling('boss-helper', { input: `job ${n % 2}` }))),
@@ -287,26 +294,29 @@ test.concurrent('an attempt gets only the latest results of its delegates', asyn
   expect(requests.map(({ called = [] }) => called.length)).toEqual([0, 1, ...Array(11).fill(2)]);
 });
 
-test.concurrent('an agent from another copy of the package calls delegates in several answers', async () => {
-  const both = (...inputs: string[]): ScriptedReply => ({
-    kind: 'answer',
-    toolCalls: inputs.map((one) => ({ name: 'parallel-helper', input: { input: one } })),
-  });
-  scripts.set('parallel', byTurn(both('a', 'b'), both('c', 'd'), both('e')));
-  const task = await start('parallel');
-  expect(await endOrParking(task)).toBe('completed');
-  expect([requestsOf('parallel').length, didIn('parallel').length]).toEqual([4, 5]);
-  expect(resultsIn(requestsOf('parallel').at(-1))).toEqual(Array(5).fill('helped'));
-});
+longTest.concurrent(
+  'an agent from another copy of the package calls delegates in several answers',
+  async () => {
+    const both = (...inputs: string[]): ScriptedReply => ({
+      kind: 'answer',
+      toolCalls: inputs.map((one) => ({ name: 'parallel-helper', input: { input: one } })),
+    });
+    scripts.set('parallel', byTurn(both('a', 'b'), both('c', 'd'), both('e')));
+    const task = await start('parallel');
+    expect(await endOrParking(task)).toBe('completed');
+    expect([requestsOf('parallel').length, didIn('parallel').length]).toEqual([4, 5]);
+    expect(resultsIn(requestsOf('parallel').at(-1))).toEqual(Array(5).fill('helped'));
+  },
+);
 
-test.concurrent('an agent calls delegates through a wrapper of `context.call`', async () => {
+longTest.concurrent('an agent calls delegates through a wrapper of `context.call`', async () => {
   scripts.set('wrapped', byTurn(...['a', 'b', 'c'].map((one) => calling('wrapped-helper', { input: one }))));
   const task = await start('wrapped');
   expect(await endOrParking(task)).toBe('completed');
   expect([requestsOf('wrapped').length, didIn('wrapped').length]).toEqual([4, 3]);
 });
 
-test.concurrent('a delegate that a deployment removes still gives its result', async () => {
+longTest.concurrent('a delegate that a deployment removes still gives its result', async () => {
   scripts.set('deployed', byTurn(calling('waiter', { input: 'wait' })));
   const serve = async (one: AnyAgent, work: () => Promise<unknown>): Promise<unknown> => {
     const { connection, client } = cadre;
@@ -367,7 +377,7 @@ test.concurrent('such a tool keeps its approval and the rule on untrusted text, 
   expect(didIn('careful').filter((one) => one.startsWith('book'))).toEqual(['book 200']);
 });
 
-test.concurrent('`calls` gives the prompt of each call, also after a summary', async () => {
+longTest.concurrent('`calls` gives the prompt of each call, also after a summary', async () => {
   const name = 'claude-haiku-5-5';
   scripts.set(name, ({ system, turn, messages }) => {
     if (system.startsWith('Summarise')) return 'Three pages.';
@@ -392,7 +402,7 @@ test.concurrent('`calls` gives the prompt of each call, also after a summary', a
   expect(shown).toHaveLength(7);
 });
 
-test.concurrent('the rows of a batch store their instructions once', async () => {
+longTest.concurrent('the rows of a batch store their instructions once', async () => {
   const record = jest.spyOn(cadre.client.artifacts, 'record');
   const rows = Array.from({ length: 30 }, (_, n) => ({ n }));
   for await (const row of await cadre.client.batch({ task: 'rows', rows, id: 'rows' }))

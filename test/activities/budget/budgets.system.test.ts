@@ -15,6 +15,7 @@ import { CadreWorker } from '../../../src/assembly/cadre-worker';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
 import { Gates } from '../../support/gates';
+import { longTest } from '../../support/long-test';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { logOf } from '../../support/team-processes';
 import { Budgets } from '../../../src/activities/budget/budgets';
@@ -252,7 +253,7 @@ test('thirty senders at once each get their own answer, and exactly the budget i
   expect(await accounts.state(agentAccount('crowded'))).toMatchObject({ reserved: { calls: 20 } });
 });
 
-test('the rejection of a message reaches only its sender', async () => {
+longTest('the rejection of a message reaches only its sender', async () => {
   const accounts = new TemporalBudgets(cadre.client.temporal, 'cadre', cadre.client.artifacts);
   const turns = [-1, -1, -1, -1, 1, 1];
   const by = Date.now() + 60_000;
@@ -268,62 +269,70 @@ test('the rejection of a message reaches only its sender', async () => {
   );
 });
 
-test('a step waits for a busy account, and uses up no attempt', async () => {
-  // oxlint-disable-next-line typescript/unbound-method -- The spy calls it with its own `this`.
-  const { exchange } = TemporalBudgets.prototype;
-  const busy = jest.spyOn(TemporalBudgets.prototype, 'exchange').mockImplementation(function (
-    this: TemporalBudgets,
-    account,
-    message,
-  ) {
-    return account === agentAccount('jostled')
-      ? Promise.reject(new WorkflowBusy(account))
-      : exchange.call(this, account, message);
-  });
-  const task = await start(undefined, step('one', { calls: 1, tokens: 7 }, 'jostled'));
-  try {
-    await until(async () => (await task.describe()).state.steps['one']?.kind === 'refused');
-  } finally {
-    busy.mockRestore();
-  }
-  await task.result();
-  expect(await logOf(task)).toContainEqual(
-    expect.objectContaining({ type: 'stepRefused', breaker: 'busy budget agent.jostled' }),
-  );
-  expect(paid.calls).toBe(1);
-  const stateOf = async () => (await cadre.client.budgets.read(agentAccount('jostled'))).state;
-  await until(async () => (await stateOf()).reserved.calls === 0);
-  expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
-}, 120_000);
+longTest(
+  'a step waits for a busy account, and uses up no attempt',
+  async () => {
+    // oxlint-disable-next-line typescript/unbound-method -- The spy calls it with its own `this`.
+    const { exchange } = TemporalBudgets.prototype;
+    const busy = jest.spyOn(TemporalBudgets.prototype, 'exchange').mockImplementation(function (
+      this: TemporalBudgets,
+      account,
+      message,
+    ) {
+      return account === agentAccount('jostled')
+        ? Promise.reject(new WorkflowBusy(account))
+        : exchange.call(this, account, message);
+    });
+    const task = await start(undefined, step('one', { calls: 1, tokens: 7 }, 'jostled'));
+    try {
+      await until(async () => (await task.describe()).state.steps['one']?.kind === 'refused');
+    } finally {
+      busy.mockRestore();
+    }
+    await task.result();
+    expect(await logOf(task)).toContainEqual(
+      expect.objectContaining({ type: 'stepRefused', breaker: 'busy budget agent.jostled' }),
+    );
+    expect(paid.calls).toBe(1);
+    const stateOf = async () => (await cadre.client.budgets.read(agentAccount('jostled'))).state;
+    await until(async () => (await stateOf()).reserved.calls === 0);
+    expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
+  },
+  120_000,
+);
 
-test('a step waits for an account that is late while workers run workflows, and uses up no attempt', async () => {
-  // oxlint-disable-next-line typescript/unbound-method -- The spy calls it with its own `this`.
-  const { exchange } = TemporalBudgets.prototype;
-  const backlog = new Gates();
-  const late = jest.spyOn(TemporalBudgets.prototype, 'exchange').mockImplementation(async function (
-    this: TemporalBudgets,
-    account,
-    message,
-  ) {
-    if (account === agentAccount('overtaken')) await backlog.pass(account);
-    return exchange.call(this, account, message);
-  });
-  const task = await start(undefined, step('one', { calls: 1, tokens: 7 }, 'overtaken'));
-  const isWaiting = async () => (await task.describe()).state.steps['one']?.kind === 'refused';
-  try {
-    await Promise.race([until(isWaiting, 90_000), task.result()]);
-    // The recorded state counts the wait towards its limit.
-    expect((await task.describe()).state.steps['one']).toMatchObject({ held: expect.any(Number) });
-  } finally {
-    backlog.openAll();
-    late.mockRestore();
-  }
-  await task.result();
-  expect(paid.calls).toBe(1);
-  const stateOf = async () => (await cadre.client.budgets.read(agentAccount('overtaken'))).state;
-  await until(async () => (await stateOf()).reserved.calls === 0);
-  expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
-}, 120_000);
+longTest(
+  'a step waits for an account that is late while workers run workflows, and uses up no attempt',
+  async () => {
+    // oxlint-disable-next-line typescript/unbound-method -- The spy calls it with its own `this`.
+    const { exchange } = TemporalBudgets.prototype;
+    const backlog = new Gates();
+    const late = jest.spyOn(TemporalBudgets.prototype, 'exchange').mockImplementation(async function (
+      this: TemporalBudgets,
+      account,
+      message,
+    ) {
+      if (account === agentAccount('overtaken')) await backlog.pass(account);
+      return exchange.call(this, account, message);
+    });
+    const task = await start(undefined, step('one', { calls: 1, tokens: 7 }, 'overtaken'));
+    const isWaiting = async () => (await task.describe()).state.steps['one']?.kind === 'refused';
+    try {
+      await Promise.race([until(isWaiting, 90_000), task.result()]);
+      // The recorded state counts the wait towards its limit.
+      expect((await task.describe()).state.steps['one']).toMatchObject({ held: expect.any(Number) });
+    } finally {
+      backlog.openAll();
+      late.mockRestore();
+    }
+    await task.result();
+    expect(paid.calls).toBe(1);
+    const stateOf = async () => (await cadre.client.budgets.read(agentAccount('overtaken'))).state;
+    await until(async () => (await stateOf()).reserved.calls === 0);
+    expect((await stateOf()).used).toMatchObject({ calls: 1, tokens: 7 });
+  },
+  120_000,
+);
 
 test('fifty concurrent agents never exceed the budget, not even by a token', async () => {
   const tokens = 20_030;
@@ -346,7 +355,7 @@ async function refusalsOf(task: TaskHandle): Promise<unknown[]> {
   return refusals;
 }
 
-test('a call that would fit alone waits within its attempt for other calls', async () => {
+longTest('a call that would fit alone waits within its attempt for other calls', async () => {
   let open = (): void => undefined;
   gates.set('waits', new Promise((resolve) => (open = resolve)));
   const steps = [80, 90].map((asks, index) => step(`s${index}`, { gate: 'waits', asks }, 'patient'));
@@ -389,33 +398,36 @@ test('a task whose steps were undone cannot be continued', async () => {
   });
 });
 
-test('if two people continue a task at the same time, the higher budget applies, and both are informed', async () => {
-  const both = Array.from({ length: 4 }, async (_none, index) => {
-    const gate = `resumed ${index}`;
-    const task = await start({ calls: 1 }, step('one', { calls: 4, tokens: 1, gate }));
-    expect(await failureOf(task)).toMatchObject({ type: 'BudgetReached' });
-    // The task must not use up the smaller budget before it learns of the larger one.
-    let open = (): void => undefined;
-    gates.set(gate, new Promise((resolve) => (open = resolve)));
-    const [less, more] = await Promise.allSettled([
-      task.resume({ budget: { calls: 3 } }),
-      task.resume({ budget: { calls: 9 } }),
-    ]);
-    open();
-    if (less.status === 'rejected') {
-      expect(less.reason).toMatchObject({
-        type: 'InputInvalid',
-        message: expect.stringMatching(
-          /^Expected `budget\.calls` (to be )?at least 9, the current limit of \S+\.resume/,
-        ) as string,
-      });
-    }
-    if (more.status === 'rejected') throw more.reason as Error;
-    expect(await more.value.result()).toEqual({ one: 4 });
-    expect((await accountOf(task)).state.limits).toEqual({ calls: 9 });
-  });
-  await Promise.all(both);
-});
+longTest(
+  'if two people continue a task at the same time, the higher budget applies, and both are informed',
+  async () => {
+    const both = Array.from({ length: 4 }, async (_none, index) => {
+      const gate = `resumed ${index}`;
+      const task = await start({ calls: 1 }, step('one', { calls: 4, tokens: 1, gate }));
+      expect(await failureOf(task)).toMatchObject({ type: 'BudgetReached' });
+      // The task must not use up the smaller budget before it learns of the larger one.
+      let open = (): void => undefined;
+      gates.set(gate, new Promise((resolve) => (open = resolve)));
+      const [less, more] = await Promise.allSettled([
+        task.resume({ budget: { calls: 3 } }),
+        task.resume({ budget: { calls: 9 } }),
+      ]);
+      open();
+      if (less.status === 'rejected') {
+        expect(less.reason).toMatchObject({
+          type: 'InputInvalid',
+          message: expect.stringMatching(
+            /^Expected `budget\.calls` (to be )?at least 9, the current limit of \S+\.resume/,
+          ) as string,
+        });
+      }
+      if (more.status === 'rejected') throw more.reason as Error;
+      expect(await more.value.result()).toEqual({ one: 4 });
+      expect((await accountOf(task)).state.limits).toEqual({ calls: 9 });
+    });
+    await Promise.all(both);
+  },
+);
 
 test('the budget of a running task can be raised, but not lowered', async () => {
   const task = await start({ calls: 5, tokens: 100 }, step('one', {}, 'slow'));
@@ -434,7 +446,7 @@ test('the budget of a running task can be raised, but not lowered', async () => 
   await failureOf(task);
 });
 
-test('a task whose budget is raised between a refusal and its failure is resumed', async () => {
+longTest('a task whose budget is raised between a refusal and its failure is resumed', async () => {
   let open = (): void => undefined;
   gates.set('lingering', new Promise((resolve) => (open = resolve)));
   const task = await start({ calls: 1 }, step('one', { calls: 3, tokens: 1 }, 'lingering'));
@@ -551,37 +563,41 @@ test('a task without a budget asks no account', async () => {
   for (const { data } of inputs) expect(Buffer.from(data ?? []).toString()).not.toContain('"budget"');
 });
 
-test('an account keeps its state in a new run, apart from senders that are long gone', async () => {
-  const account = 'task.00000000000000aa';
-  const { temporal, artifacts } = cadre.client;
-  const budgets = new TemporalBudgets(temporal, 'cadre', artifacts);
-  const workers = {
-    gone: { turn: 1, at: Date.now() - 6 * 60_000 },
-    recent: { turn: 1, at: Date.now() - 60_000 },
-  };
-  const handle = await temporal.workflow.start('budget', {
-    workflowId: budgetId('cadre', account),
-    taskQueue: 'cadre',
-    args: [{ snapshot: { ...newAccount(account), workers } }],
-  });
-  const amount: Spent = { tokens: 1, microUsd: 0, calls: 1, steps: 0 };
-  const tell = (turn: number) =>
-    budgets.exchange(
-      account,
-      {
-        worker: 'busy',
-        turn,
-        limits: { calls: 150 },
-        revision: 0,
-        operations: [{ do: 'reserve', id: String(turn), amount }],
-      },
-      Date.now() + 60_000,
-    );
-  for (let turn = 1; turn <= 150; turn += 1) expect(await tell(turn)).toEqual({ short: {} });
-  expect((await tell(151)).short).toMatchObject({ 0: { limit: 'calls', reserved: 150 } });
-  expect((await handle.describe()).runId).not.toBe(handle.firstExecutionRunId);
-  expect(Object.keys((await budgets.state(account)).workers)).toEqual(['recent', 'busy']);
-}, 120_000);
+longTest(
+  'an account keeps its state in a new run, apart from senders that are long gone',
+  async () => {
+    const account = 'task.00000000000000aa';
+    const { temporal, artifacts } = cadre.client;
+    const budgets = new TemporalBudgets(temporal, 'cadre', artifacts);
+    const workers = {
+      gone: { turn: 1, at: Date.now() - 6 * 60_000 },
+      recent: { turn: 1, at: Date.now() - 60_000 },
+    };
+    const handle = await temporal.workflow.start('budget', {
+      workflowId: budgetId('cadre', account),
+      taskQueue: 'cadre',
+      args: [{ snapshot: { ...newAccount(account), workers } }],
+    });
+    const amount: Spent = { tokens: 1, microUsd: 0, calls: 1, steps: 0 };
+    const tell = (turn: number) =>
+      budgets.exchange(
+        account,
+        {
+          worker: 'busy',
+          turn,
+          limits: { calls: 150 },
+          revision: 0,
+          operations: [{ do: 'reserve', id: String(turn), amount }],
+        },
+        Date.now() + 60_000,
+      );
+    for (let turn = 1; turn <= 150; turn += 1) expect(await tell(turn)).toEqual({ short: {} });
+    expect((await tell(151)).short).toMatchObject({ 0: { limit: 'calls', reserved: 150 } });
+    expect((await handle.describe()).runId).not.toBe(handle.firstExecutionRunId);
+    expect(Object.keys((await budgets.state(account)).workers)).toEqual(['recent', 'busy']);
+  },
+  120_000,
+);
 
 async function holdStep(): Promise<TaskHandle> {
   let open = (): void => undefined;
@@ -601,11 +617,14 @@ async function holdStep(): Promise<TaskHandle> {
   return task;
 }
 
-test('a step that cannot wait in its attempt waits without a worker, uses up no attempt, and runs again', async () => {
-  const task = await held;
-  expect(await task.result()).toEqual({ first: 'said', held: 'said' });
-  expect(await refusalsOf(task)).toMatchObject([
-    { why: 'setAside', retryAfter: 30_000, held: 30_000, attemptsUsed: 0 },
-  ]);
-  expect(atGatesOf(task.id).runs).toBe(4);
-});
+longTest(
+  'a step that cannot wait in its attempt waits without a worker, uses up no attempt, and runs again',
+  async () => {
+    const task = await held;
+    expect(await task.result()).toEqual({ first: 'said', held: 'said' });
+    expect(await refusalsOf(task)).toMatchObject([
+      { why: 'setAside', retryAfter: 30_000, held: 30_000, attemptsUsed: 0 },
+    ]);
+    expect(atGatesOf(task.id).runs).toBe(4);
+  },
+);

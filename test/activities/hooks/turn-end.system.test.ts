@@ -21,6 +21,7 @@ import { until } from '../../support/cli';
 import { startDevServer } from '../../support/dev-server';
 import { Gates } from '../../support/gates';
 import { queueEarlierTurn } from '../../support/earlier-data';
+import { longTest } from '../../support/long-test';
 
 const PATIENCE = 100_000;
 const model = modelOfFile();
@@ -150,41 +151,47 @@ test('gets the messages that a page gets, and the ids that an edit replaces', as
   expect(Buffer.from(input).toString()).toMatch(/^(?!.*(SECRET|"ada")).*onTurnEnd/);
 });
 
-test('reports failed, cancelled and terminated turns and those of earlier clients, but no withdrawn message', async () => {
-  await expect(say('ends', 'fail')).rejects.toThrow('400');
-  const cancelled = await leaveAtApproval('ends');
-  await (await open('ends').send('withdrawn')).cancel();
-  await cancelled.cancel();
-  await client.temporal.workflow.getHandle((await leaveAtApproval('ends')).id).terminate();
-  await say('ends', 'next');
-  const earlier = await queueEarlierTurn(client, 'ends', 'earlier', { agent: 'desk', ...scope });
-  await open('ends').handleOf(earlier).result();
-  const events = await called('ends', 5);
-  expect(events).toMatchObject(
-    ['failed', 'cancelled', 'failed', 'completed', 'completed'].map((status) => ({ status, ...scope })),
-  );
-  expect(events.flatMap(({ messages }) => messages)).toEqual(await shown('ends'));
-});
+longTest(
+  'reports failed, cancelled and terminated turns and those of earlier clients, but no withdrawn message',
+  async () => {
+    await expect(say('ends', 'fail')).rejects.toThrow('400');
+    const cancelled = await leaveAtApproval('ends');
+    await (await open('ends').send('withdrawn')).cancel();
+    await cancelled.cancel();
+    await client.temporal.workflow.getHandle((await leaveAtApproval('ends')).id).terminate();
+    await say('ends', 'next');
+    const earlier = await queueEarlierTurn(client, 'ends', 'earlier', { agent: 'desk', ...scope });
+    await open('ends').handleOf(earlier).result();
+    const events = await called('ends', 5);
+    expect(events).toMatchObject(
+      ['failed', 'cancelled', 'failed', 'completed', 'completed'].map((status) => ({ status, ...scope })),
+    );
+    expect(events.flatMap(({ messages }) => messages)).toEqual(await shown('ends'));
+  },
+);
 
-test("reports a job's notice, also without an answer, and does not list it as replaced while it stays", async () => {
-  await say('notice', 'job', { id: 'start' });
-  const blocking = await leaveAtApproval('notice');
-  await client.task((await open('notice').jobs())[0]?.id ?? '').send('go', 'ready');
-  await until(async () => (await open('notice').openTurns()).length === 2, PATIENCE);
-  await (await open('notice').openTurns())[1]?.cancel();
-  await blocking.cancel();
-  const [, asked, notice] = await called('notice', 3);
-  expect(notice).toMatchObject({
-    status: 'cancelled',
-    ...scope,
-    messages: (await shown('notice')).slice(-1),
-  });
-  expect(notice?.messages).toMatchObject([{ metadata: { notice: { name: 'job' } } }]);
-  await say('notice', 'other', { replaces: asked?.messages[0]?.id });
-  expect((await called('notice', 4))[3]?.replaced).toEqual(asked?.messages.map(({ id }) => id));
-});
+longTest(
+  "reports a job's notice, also without an answer, and does not list it as replaced while it stays",
+  async () => {
+    await say('notice', 'job', { id: 'start' });
+    const blocking = await leaveAtApproval('notice');
+    await client.task((await open('notice').jobs())[0]?.id ?? '').send('go', 'ready');
+    await until(async () => (await open('notice').openTurns()).length === 2, PATIENCE);
+    await (await open('notice').openTurns())[1]?.cancel();
+    await blocking.cancel();
+    const [, asked, notice] = await called('notice', 3);
+    expect(notice).toMatchObject({
+      status: 'cancelled',
+      ...scope,
+      messages: (await shown('notice')).slice(-1),
+    });
+    expect(notice?.messages).toMatchObject([{ metadata: { notice: { name: 'job' } } }]);
+    await say('notice', 'other', { replaces: asked?.messages[0]?.id });
+    expect((await called('notice', 4))[3]?.replaced).toEqual(asked?.messages.map(({ id }) => id));
+  },
+);
 
-test.each([
+longTest.each([
   ['before', /\/index-/, 'turnHook'],
   ['after', /^turns\/.*\/end$/, ''],
 ])('a fault %s the start of the hook neither loses nor repeats the call', async (id, name, content) => {
@@ -203,31 +210,34 @@ test.each([
   expect(callsOf(id)).toHaveLength(1);
 });
 
-test('a failing hook is retried with the same key and then reported, while the chat continues', async () => {
-  behaviours.set('retry', async ({ number }) => {
-    if (number > 1) return;
-    if (callsOf('retry').filter((call) => call.number === 1).length === 1) throw new Error('Database down');
-    await gates.pass('retry');
-    throw ApplicationFailure.nonRetryable('No such table');
-  });
-  const turn = await say('retry', 'one');
-  await say('retry', 'two');
-  const [first, retry, next] = await called('retry', 3);
-  expect(retry).toEqual(first);
-  expect(next?.idempotencyKey).not.toBe(first?.idempotencyKey);
-  gates.open('retry');
-  await expect(hookOf(turn).result()).rejects.toThrow('Workflow execution failed');
-  expect(await failedHooksOf(client, turn)).toMatchObject([
-    { hook: 'onTurnEnd', idempotencyKey: first?.idempotencyKey, failure: { message: 'No such table' } },
-  ]);
-  await client.delete('retry', { ledger });
-  expect([...store.contents.values()].filter((one) => Buffer.from(one).includes('No such table'))).toEqual(
-    [],
-  );
-  expect(await describeRun(client.temporal, turnHookId(turn))).toBeUndefined();
-});
+longTest(
+  'a failing hook is retried with the same key and then reported, while the chat continues',
+  async () => {
+    behaviours.set('retry', async ({ number }) => {
+      if (number > 1) return;
+      if (callsOf('retry').filter((call) => call.number === 1).length === 1) throw new Error('Database down');
+      await gates.pass('retry');
+      throw ApplicationFailure.nonRetryable('No such table');
+    });
+    const turn = await say('retry', 'one');
+    await say('retry', 'two');
+    const [first, retry, next] = await called('retry', 3);
+    expect(retry).toEqual(first);
+    expect(next?.idempotencyKey).not.toBe(first?.idempotencyKey);
+    gates.open('retry');
+    await expect(hookOf(turn).result()).rejects.toThrow('Workflow execution failed');
+    expect(await failedHooksOf(client, turn)).toMatchObject([
+      { hook: 'onTurnEnd', idempotencyKey: first?.idempotencyKey, failure: { message: 'No such table' } },
+    ]);
+    await client.delete('retry', { ledger });
+    expect([...store.contents.values()].filter((one) => Buffer.from(one).includes('No such table'))).toEqual(
+      [],
+    );
+    expect(await describeRun(client.temporal, turnHookId(turn))).toBeUndefined();
+  },
+);
 
-test('a refused start of the hook is reported, and the turn ends', async () => {
+longTest('a refused start of the hook is reported, and the turn ends', async () => {
   const start = Reflect.get(WorkflowClient.prototype, 'start');
   jest.spyOn(WorkflowClient.prototype, 'start').mockImplementation(function (
     this: WorkflowClient,

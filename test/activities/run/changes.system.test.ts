@@ -7,6 +7,7 @@ import type { BatchHandle } from '../../../src/features/batch/client/batch-handl
 import { hashChanges } from '../../../src/core/delegation/acceptance';
 import type { CadreError, FailureInfo } from '../../../src/core/errors/failures';
 import { until } from '../../support/cli';
+import { longTest } from '../../support/long-test';
 import { book, broken, echo, lead, mail, stepIs, useStage, world } from './stage';
 import { rowTaskId } from '../../../src/core/task/rows';
 
@@ -115,7 +116,7 @@ describe('the decision `accept`', () => {
     expect(world.log.slice(0, 4)).toEqual(['room', 'room done', 'undo room done done', 'undo room']);
   });
 
-  test('covers all shown calls, lasts through a rollback, and covers no later change', async () => {
+  longTest('covers all shown calls, lasts through a rollback, and covers no later change', async () => {
     const text = (word: string): string => `${'x'.repeat(500)} ${word}`;
     const release =
       (word: string): Run =>
@@ -227,7 +228,7 @@ describe('the decision `accept`', () => {
     await end(task);
   });
 
-  test('holds in the retry of a row, which repeats no accepted call', async () => {
+  longTest('holds in the retry of a row, which repeats no accepted call', async () => {
     const release =
       (greeting: string): Run =>
       async ({ call, receive }) => [
@@ -292,7 +293,7 @@ describe('`stream` in `run`', () => {
     expect(Object.keys((await task.describe()).state.steps)).toEqual(['run', 'echo', 'echo-2', 'inner']);
   });
 
-  test('repeats nothing after a wait for changed code', async () => {
+  longTest('repeats nothing after a wait for changed code', async () => {
     const release =
       (item: string): Run =>
       async ({ call, receive, stream }) => {
@@ -331,7 +332,7 @@ describe('a deployment that adds calls before a wait', () => {
     expect(world.log).toEqual(['packed', 'audit', 'audit again', 'shipped']);
   });
 
-  test('keeps the end of a timer while they wait, and a late message stays late', async () => {
+  longTest('keeps the end of a timer while they wait, and a late message stays late', async () => {
     const wait: Wait = ({ receive }) => receive('go', { within: 3000 }).catch(() => 'timed out');
     const task = await start(order(wait));
     await stepIs(task, 'receive', 'suspended');
@@ -343,7 +344,7 @@ describe('a deployment that adds calls before a wait', () => {
     expect(await end(task)).toEqual(['timed out', 'shipped done']);
   });
 
-  test.each<[string, Wait, Wait]>([
+  longTest.each<[string, Wait, Wait]>([
     [
       'the wait is over',
       async (context) => [await context.sleep(1), await go(context)],
@@ -369,7 +370,7 @@ describe('a deployment that adds calls before a wait', () => {
   });
 });
 
-test('a call that completes after `run` has returned is undone with its delegates', async () => {
+longTest('a call that completes after `run` has returned is undone with its delegates', async () => {
   world.lead = async (_input, { call, task, signal }) => {
     await call(book, 'room');
     await client().task(task).send('late', null, { id: 'late' });
@@ -384,7 +385,7 @@ test('a call that completes after `run` has returned is undone with its delegate
   expect(world.log).toEqual(['room', 'undo room', 'undo trip']);
 });
 
-test('the code of an error reaches `run` through the history', async () => {
+longTest('the code of an error reaches `run` through the history', async () => {
   world.lead = () => Promise.reject(Object.assign(new Error('Declined'), { code: 'no_funds' }));
   const options = { policy: { retry: { maximumAttempts: 1 } } };
   const task = await start(({ call }) =>
@@ -403,7 +404,7 @@ test('an agent that changes its call repeats no effect, and a person can fail it
   expect(world.log).toEqual(['room 1', 'undo room 1', 'undo trip']);
 });
 
-test('a fork reuses the calls before the first undone one, and refuses overrides', async () => {
+longTest('a fork reuses the calls before the first undone one, and refuses overrides', async () => {
   const task = await start(trip);
   await end(task);
   Object.assign(world, { log: [], isBroken: false });
@@ -442,7 +443,7 @@ test('the retry of a row starts no call whose signal has aborted', async () => {
   expect(world.log).toEqual(['undo car']);
 });
 
-test('a row that waits for a message holds no slot', async () => {
+longTest('a row that waits for a message holds no slot', async () => {
   world.run = signing('room');
   const batch = await client().batch({ task: 'job', rows: [{}, {}], id: batchId(), atOnce: 1 });
   const rows = [1, 2].map((row) => client().task(rowTaskId(batch.id, row)));

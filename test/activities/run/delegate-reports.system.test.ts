@@ -12,6 +12,7 @@ import { modelAgent } from '../../../src/models/model-agent';
 import type { ScriptedReply } from '../../../src/testing/scripted-model';
 import { markWithoutGuard, untrusted } from '../../../src/util/untrusted';
 import { modelOfFile } from '../../models/scripted';
+import { longTest } from '../../support/long-test';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { CadreError } from '../../../src/core/errors/failures';
 import { PromptShortener } from '../../../src/models/call/context-overflow';
@@ -158,13 +159,13 @@ describe('the result of a delegate', () => {
     expect(result).toBe(untrusted('agent booker', 'All done.'));
   });
 
-  test('reports the step limit, which the state of the task records', async () => {
+  longTest('reports the step limit, which the state of the task records', async () => {
     const { result, state } = await play({ lead: ['clerk'], clerk: CUT_OFF });
     expect(result).toBe(claim('clerk', `[clerk ${CUT_OFF_END}`));
     expect(state.steps['lead.clerk']).toMatchObject({ report: { cutOff: 'maxSteps' } });
   });
 
-  test.each<[string, string, Record<string, Move[]>]>([
+  longTest.each<[string, string, Record<string, Move[]>]>([
     ['has only read', 'booker', { booker: ['search'] }],
     ['has called an idle delegate', 'manager', { manager: ['clerk'] }],
     ['has handed over to an idle agent', 'desk', { desk: ['transfer_to_booker'] }],
@@ -174,12 +175,15 @@ describe('the result of a delegate', () => {
     );
   });
 
-  test.each(['mail', 'seat'])('has no report if a delegate below it has written with %s', async (write) => {
-    const { result } = await play({ lead: ['manager'], manager: ['clerk'], clerk: [write] });
-    expect(result).toBe(untrusted('agent manager', 'All done.'));
-  });
+  longTest.each(['mail', 'seat'])(
+    'has no report if a delegate below it has written with %s',
+    async (write) => {
+      const { result } = await play({ lead: ['manager'], manager: ['clerk'], clerk: [write] });
+      expect(result).toBe(untrusted('agent manager', 'All done.'));
+    },
+  );
 
-  test('reports a loop', async () => {
+  longTest('reports a loop', async () => {
     const { result } = await play({ lead: ['booker'], booker: Array.from({ length: 5 }, () => 'peek') });
     expect(result).toBe(
       claim(
@@ -199,21 +203,21 @@ describe('the result of a delegate', () => {
     expect(result).toBe(claim('booker', `[booker had calls that did not succeed. ${counts}.] ${account}`));
   });
 
-  test('reports the delegates of that delegate', async () => {
+  longTest('reports the delegates of that delegate', async () => {
     const { result } = await play({ lead: ['manager'], manager: ['clerk', 'lost'], clerk: CUT_OFF });
     const own = '[manager had calls that did not succeed. clerk: 1 done. lost: 1 failed.]';
     const account = `[${STAYS}: clerk--seat. ${UNKNOWN}: lost.]`;
     expect(result).toBe(claim('manager', `${own} [clerk, working for manager, ${CUT_OFF_END} ${account}`));
   });
 
-  test('reports the calls of code, which itself gets only outputs', async () => {
+  longTest('reports the calls of code, which itself gets only outputs', async () => {
     const { result } = await play({ lead: ['script'], clerk: ['search', 'search'] });
     const own = '[script had calls that did not succeed. lost: 1 failed. clerk: 1 done.]';
     const below = '[clerk, working for script, stopped at its step limit. search: 2 done.]';
     expect(result).toBe(`All done.\n${own} ${below} [${STAYS}: script. ${UNKNOWN}: lost.]`);
   });
 
-  test('reports a replacement', async () => {
+  longTest('reports a replacement', async () => {
     expect((await play({ lead: ['broken'] })).result).toBe(
       `Fixed.\n[spare took over from broken.] [${STAYS}: spare. ${UNKNOWN}: broken.]`,
     );
@@ -225,7 +229,7 @@ describe('the result of a delegate', () => {
     expect(result).toBe(markWithoutGuard('agent notary', forged));
   });
 
-  test('is the same when a later attempt of the caller reads it again', async () => {
+  longTest('is the same when a later attempt of the caller reads it again', async () => {
     const both = ['clerk', 'seat'].map((name) => ({ name, input: { input: 'Go.' } }));
     const moves = { lead: [{ kind: 'answer', toolCalls: both } as const, 'notary'], clerk: CUT_OFF };
     await play(moves);
@@ -235,19 +239,19 @@ describe('the result of a delegate', () => {
     expect(read).toEqual([0, 1].map(() => claim('clerk', `[clerk ${CUT_OFF_END}`)));
   });
 
-  test('has its report in the rows of a map', async () => {
+  longTest('has its report in the rows of a map', async () => {
     await play({ lead: ['clerk'], clerk: CUT_OFF }, ({ map }) => map(row, [{}]));
     expect(lastRead()).toBe(claim('clerk', `[clerk ${CUT_OFF_END}`));
   });
 
-  test('has its report in a chat, whose page shows only the output', async () => {
+  longTest('has its report in a chat, whose page shows only the output', async () => {
     scriptModels({ lead: ['clerk'], clerk: CUT_OFF });
     const thread = cadre.client.thread('reports', { agent: 'lead' });
     expect(await (await thread.send('Go.')).result()).toBe(claim('clerk', `[clerk ${CUT_OFF_END}`));
     expect((await thread.messages()).at(-1)?.parts[0]).toMatchObject({ tool: 'clerk', output: 'All done.' });
   });
 
-  test('has its report in the notice of a job', async () => {
+  longTest('has its report in the notice of a job', async () => {
     scriptModels({ starter: ['clerk'], clerk: ['search', 'search'] });
     await (await cadre.client.thread('jobs', { agent: 'starter' }).send('Go.')).result();
     await until(() => lastRead()?.startsWith('[Notice') === true);
@@ -266,7 +270,7 @@ describe('a silent delegate', () => {
     ]);
   });
 
-  test('completes after a handoff and a write', async () => {
+  longTest('completes after a handoff and a write', async () => {
     const { result } = await play({ lead: ['desk'], desk: ['transfer_to_booker'], booker: silent('seat') });
     expect(result).toBe(claim('desk', '[booker, working for desk, gave no answer. seat: 1 done.]', ''));
   });
@@ -292,7 +296,7 @@ describe('a silent delegate', () => {
   });
 });
 
-test('the notice of a failed job has the account of its work', async () => {
+longTest('the notice of a failed job has the account of its work', async () => {
   scriptModels({ starter: ['clerk'], clerk: ['mail', REFUSED] });
   await (await cadre.client.thread('failed-jobs', { agent: 'starter' }).send('Go.')).result();
   await until(() => lastRead()?.startsWith('[Notice') === true);
@@ -308,23 +312,26 @@ describe("with onFailure: 'return'", () => {
     expect(splitReportLine(lastRead() ?? '')[1]).toBe(`\n[${UNDONE}: manager--seat. ${STAYS}: mail.]`);
   });
 
-  test('the account of a late undo stays as the model has read it, and a skipped one stays for its caller', async () => {
-    scriptModels({ chief: ['lead'], lead: ['manager', 'pay'], manager: ['lease', REFUSED] });
-    run = ({ call }) => call(chief, 'Go.');
-    const task = await cadre.client.start('job', {});
-    for await (const event of task.events({ follow: true })) {
-      // The lead is handed back at its write, which waits for the undo.
-      if (event.type === 'stepHandedBack' && event.progressed)
-        await task.resolve('chief.lead.manager.manager--lease', 'skip', 'It stays');
-      if (event.type === 'questionAsked') await task.answer(event.step, 'no', { hash: event.hash });
-    }
-    const lines = model.calls
-      .filter(({ request }) => /^(lead|chief)/.test(request.system))
-      .flatMap(({ request }) => request.messages.find(({ role }) => role === 'tool')?.text ?? [])
-      .map((text) => text.slice(text.lastIndexOf('[')));
-    const late = '[These calls are still to be undone, so do not rely on them: manager--lease.]';
-    expect(lines).toEqual([late, late, `[${STAYS}: manager--lease.]`]);
-  });
+  longTest(
+    'the account of a late undo stays as the model has read it, and a skipped one stays for its caller',
+    async () => {
+      scriptModels({ chief: ['lead'], lead: ['manager', 'pay'], manager: ['lease', REFUSED] });
+      run = ({ call }) => call(chief, 'Go.');
+      const task = await cadre.client.start('job', {});
+      for await (const event of task.events({ follow: true })) {
+        // The lead is handed back at its write, which waits for the undo.
+        if (event.type === 'stepHandedBack' && event.progressed)
+          await task.resolve('chief.lead.manager.manager--lease', 'skip', 'It stays');
+        if (event.type === 'questionAsked') await task.answer(event.step, 'no', { hash: event.hash });
+      }
+      const lines = model.calls
+        .filter(({ request }) => /^(lead|chief)/.test(request.system))
+        .flatMap(({ request }) => request.messages.find(({ role }) => role === 'tool')?.text ?? [])
+        .map((text) => text.slice(text.lastIndexOf('[')));
+      const late = '[These calls are still to be undone, so do not rely on them: manager--lease.]';
+      expect(lines).toEqual([late, late, `[${STAYS}: manager--lease.]`]);
+    },
+  );
 
   test("the model gets the failure of the delegate's own daily budget", async () => {
     const { result } = await play({ lead: ['seat', 'guide'] });
@@ -332,7 +339,7 @@ describe("with onFailure: 'return'", () => {
     expect([lastRead(), effects]).toEqual([expect.stringMatching(/\(guide\) failed: .*budget/), ['seat']]);
   });
 
-  test('a row continues after that failure too', async () => {
+  longTest('a row continues after that failure too', async () => {
     const { result } = await play({ lead: ['guide'] }, ({ map }) => map(row, [{}]));
     expect(result).toMatchObject({ completed: 1 });
     expect(lastRead()).toMatch(/\(guide\) failed: .*budget/);
@@ -360,14 +367,14 @@ describe('the line of a report', () => {
   const report = { agent: 'clerk', caller: 'lead', silent: true, partial: true, calls: [] } as const;
   const result = addReportLine('Filed.', { listed: [report], more: 2 });
 
-  test('says what it leaves out', () => {
+  longTest('says what it leaves out', () => {
     expect(splitReportLine(result)).toEqual([
       'Filed.',
       '\n[clerk, working for lead, gave no answer. Its first calls are not counted.] [2 more steps did not end cleanly.]',
     ]);
   });
 
-  test('stays whole when an overflow shortens the result', () => {
+  longTest('stays whole when an overflow shortens the result', () => {
     const value = addReportLine('word '.repeat(2000), { listed: [report, report, report, report] });
     const output = { type: 'text', value } as const;
     const prompt: Parameters<PromptShortener['fit']>[0] = [

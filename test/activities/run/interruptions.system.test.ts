@@ -6,6 +6,7 @@ import { STOP_UPDATE } from '../../../src/core/delegation/stop-requests';
 import type { CadreError } from '../../../src/core/errors/failures';
 import { agent } from '../../support/agents';
 import { until } from '../../support/cli';
+import { longTest } from '../../support/long-test';
 import { book, broken, echo, hang, lead, mail, stepIs, useStage, world } from './stage';
 
 const refuse = () => Promise.reject(ApplicationFailure.nonRetryable('no', 'Refused'));
@@ -32,7 +33,7 @@ async function answer(task: TaskHandle<unknown>, step: string, kind: string, tex
   return question;
 }
 
-test('an answer that arrives with the start of the next run is accepted', async () => {
+longTest('an answer that arrives with the start of the next run is accepted', async () => {
   const asking = await start(async ({ ask }) => (await ask('Ready?')).answer);
   const snapshot = await stepIs(asking, 'ask', 'asking');
   const { hash } = await asking.question('ask');
@@ -64,7 +65,7 @@ describe('a pivot', () => {
     expect(await end(task)).toBe('today');
   });
 
-  test('a cancellation during it takes effect if it fails', async () => {
+  longTest('a cancellation during it takes effect if it fails', async () => {
     world.lead = (_input, { call }) => call(echo, 1, { approval: true }).then(refuse);
     const task = await start(async ({ call, sleep }) => {
       await call(book, 'room');
@@ -77,7 +78,7 @@ describe('a pivot', () => {
     expect(world.log).toEqual(['room', 'undo room']);
   });
 
-  test('a time limit during it takes effect if it fails', async () => {
+  longTest('a time limit during it takes effect if it fails', async () => {
     world.lead = async (_input, { call, task }) => {
       await until(async () => (await client().task(task).describe()).state.cancellation !== undefined);
       return call(echo, 1).then(refuse);
@@ -87,7 +88,7 @@ describe('a pivot', () => {
     expect(await end(task)).toMatchObject({ type: 'TimeLimitReached' });
   });
 
-  test.each([
+  longTest.each([
     ['fails', refuse, { type: 'TimeLimitReached' }],
     ['completes', () => 'paid', ['paid']],
   ])(
@@ -104,7 +105,7 @@ describe('a pivot', () => {
     },
   );
 
-  test('an expired question after it can be caught', async () => {
+  longTest('an expired question after it can be caught', async () => {
     const result = await run(async ({ call, ask }) => {
       await call(mail, 'pay', PIVOT);
       return ask({ question: 'Happy?', answerWithin: 1000 }).catch(typeOf);
@@ -153,7 +154,7 @@ describe('a fork', () => {
     expect(world.log).toEqual(['room']);
   });
 
-  test('repeats a failed call whose error was thrown again after a clean-up', async () => {
+  longTest('repeats a failed call whose error was thrown again after a clean-up', async () => {
     const task = await start(async ({ call }) => {
       try {
         return await call(broken, 'car');
@@ -166,7 +167,7 @@ describe('a fork', () => {
     expect(await end(await fork(task))).toBe('fixed');
   });
 
-  test('waits again for a message that came too late', async () => {
+  longTest('waits again for a message that came too late', async () => {
     const task = await start(({ receive }) => receive('signed', { within: 100 }));
     await end(task);
     const before = Date.now();
@@ -176,17 +177,17 @@ describe('a fork', () => {
   });
 });
 
-test('a call is reassigned with its large input', async () => {
+longTest('a call is reassigned with its large input', async () => {
   const large = 'x'.repeat(50_000);
   world.lead = (input, { call }) => call(first, input);
   expect(await run(({ call }) => Promise.all([call(first, 1), call(lead, large)]))).toEqual([1, large]);
 });
 
-test('a failed vote can be caught', async () => {
+longTest('a failed vote can be caught', async () => {
   expect(await run(({ call }) => call([broken, first], 1).catch(typeOf))).toBe('StepFailed');
 });
 
-test('a vote and an approval can lose a race', async () => {
+longTest('a vote and an approval can lose a race', async () => {
   const result = await run(({ call }) =>
     Promise.race([call([hang, broken], 1), call(book, 'room', { approval: true }), call(echo, 'won')]),
   );
@@ -225,7 +226,7 @@ describe('`cancel({ step })`', () => {
     expect(world.log).toEqual(['tent', 'undo boat', 'undo tent', 'undo trip', 'room']);
   });
 
-  test('withdraws an approval and ends a vote', async () => {
+  longTest('withdraws an approval and ends a vote', async () => {
     const task = await start(({ call }) =>
       Promise.all(
         [call(book, 'room', { approval: true }), call([hang, hang], 1)].map((one) => one.catch(typeOf)),
@@ -269,7 +270,7 @@ describe('`cancel({ step })`', () => {
   });
 });
 
-test('an abort stops a running call, and a fork keeps its failure', async () => {
+longTest('an abort stops a running call, and a fork keeps its failure', async () => {
   const task = await start(async ({ call, receive }) => {
     const controller = new AbortController();
     const stopped = call(hang, 'boat', { signal: controller.signal }).catch(typeOf);
@@ -287,7 +288,7 @@ test('an abort stops a running call, and a fork keeps its failure', async () => 
   expect(world.log).toEqual(['undo boat', 'room']);
 });
 
-test('a fork repeats no call that has followed the undone loser of a race', async () => {
+longTest('a fork repeats no call that has followed the undone loser of a race', async () => {
   const task = await start(async ({ call, receive }) => {
     await Promise.race([call(book, 'tent'), Promise.resolve()]);
     await receive('go');
@@ -325,7 +326,7 @@ test('a caller that asks a question is approved once', async () => {
   expect(await end(task)).toEqual([1, 'yes']);
 });
 
-test('another agent undoes the calls of a delegate', async () => {
+longTest('another agent undoes the calls of a delegate', async () => {
   const large = 'x'.repeat(1000);
   world.lead = async (_input, { call }) => {
     await call(echo, large, { compensate: { agent: refund } });
@@ -336,7 +337,7 @@ test('another agent undoes the calls of a delegate', async () => {
   expect(world.log).toEqual(['{"output":7}', expect.stringContaining(`"input":"${large}"`), 'undo trip']);
 });
 
-test('local agents call, are called and fail', async () => {
+longTest('local agents call, are called and fail', async () => {
   world.lead = (input, { call }) =>
     input === 0 ? refuse() : call(quick, Number(input) - 1).catch(() => call(book, 'room'));
   expect(await run(({ call }) => Promise.all([call(quick, 2), call(quick, 0).catch(typeOf)]))).toEqual([
@@ -345,12 +346,12 @@ test('local agents call, are called and fail', async () => {
   ]);
 });
 
-test('a local agent can lose a race', async () => {
+longTest('a local agent can lose a race', async () => {
   world.lead = (input, context) => (input === 0 ? 'won' : hang.act(input, context));
   expect(await run(({ call }) => Promise.race([call(quick, 1), call(quick, 0)]))).toBe('won');
 });
 
-test.each(['a new', 'the same'])('a message after a lost race waits for %s `receive`', async (which) => {
+longTest.each(['a new', 'the same'])('a message after a lost race waits for %s `receive`', async (which) => {
   const task = await start(async ({ receive, sleep, ask }) => {
     const signed = receive('signed').then(String);
     await Promise.race([signed, sleep(1)]);
@@ -372,14 +373,14 @@ describe('`context.call`', () => {
     });
   });
 
-  test('fails its caller if nothing awaits its failure', async () => {
+  longTest('fails its caller if nothing awaits its failure', async () => {
     world.lead = (_input, { call }) => void call(broken, 'car');
     expect(await run(({ call }) => call(lead, 'trip'))).toMatchObject({
       details: { failed: { step: 'lead.broken' } },
     });
   });
 
-  test('rejects in the same order in each attempt', async () => {
+  longTest('rejects in the same order in each attempt', async () => {
     world.lead = (_input, { call }) =>
       Promise.all([call(book, 'room', { approval: true }), call(broken, 'car')]).catch((error: Error) =>
         call(echo, error.message),

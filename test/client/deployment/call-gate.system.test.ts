@@ -25,6 +25,7 @@ import { modelOfFile } from '../../models/scripted';
 import { until } from '../../support/cli';
 import { type DevServer, startDevServer } from '../../support/dev-server';
 import { Gates } from '../../support/gates';
+import { longTest } from '../../support/long-test';
 import { TcpProxy } from '../../support/tcp-proxy';
 import { throttleId } from '../../../src/core/naming/names';
 
@@ -172,7 +173,7 @@ describe('a stopping worker', () => {
     expect(log).toEqual(['model 1', 'ada', 'bob', 'model 2']);
   });
 
-  test('keeps its throttles running until its agents have ended', async () => {
+  longTest('keeps its throttles running until its agents have ended', async () => {
     held = ['think'];
     const stop = await startWorker(makeCoder(thinkAndMail, { throttle: { atOnce: 1 } }));
     await startTask();
@@ -189,7 +190,7 @@ describe('a stopping worker', () => {
     expect(log).toEqual(['think', 'mail']);
   });
 
-  test('reports no failure to a breaker', async () => {
+  longTest('reports no failure to a breaker', async () => {
     held = ['bob'];
     const classify = jest.fn(() => 'failure' as const);
     const stop = await startWorker(makeMailer({}, { policy: { breaker: { classify } } }));
@@ -214,7 +215,7 @@ describe('a stopping worker', () => {
     expect(log).toEqual(['model 1', 'ada', 'bob', 'model 1', 'copy']);
   });
 
-  test('lets the code around a model agent finish', async () => {
+  longTest('lets the code around a model agent finish', async () => {
     held = ['model 1'];
     const mailer = makeMailer();
     const act: AnyAgent['act'] = (input, context) => begin('ticket').then(() => mailer.act(input, context));
@@ -224,7 +225,7 @@ describe('a stopping worker', () => {
     expect(log).toEqual(['ticket', 'model 1', 'ada', 'bob', 'model 2']);
   });
 
-  test('lets a code agent and a compensation finish', async () => {
+  longTest('lets a code agent and a compensation finish', async () => {
     held = ['act', 'undo'];
     const act = async (context: AgentContext) => {
       await begin('act');
@@ -243,7 +244,7 @@ describe('a stopping worker', () => {
     expect(log).toEqual(['act', 'book', 'undo', 'refund']);
   });
 
-  test.each([
+  longTest.each([
     [{}, []],
     [{ lifetime: 60_000 }, ['model 1']],
   ])('with the options %j begins the calls %j of a step without progress', async (options, expected) => {
@@ -309,7 +310,7 @@ describe('a cancellation', () => {
     expect(log).toEqual(['think']);
   });
 
-  test('lets the pivot of a row write', async () => {
+  longTest('lets the pivot of a row write', async () => {
     held = ['think'];
     await startWorker(makeCoder(thinkAndMail));
     const batch = await startRow(true);
@@ -320,7 +321,7 @@ describe('a cancellation', () => {
     expect(log).toEqual(['think', 'mail']);
   });
 
-  test('keeps the pivot of a row that was handed back, until its batch runs again', async () => {
+  longTest('keeps the pivot of a row that was handed back, until its batch runs again', async () => {
     held = ['bob'];
     const stop = await startWorker(makeMailer());
     const batch = await startRow(true);
@@ -332,7 +333,7 @@ describe('a cancellation', () => {
     expect(log).toEqual(['model 1', 'ada', 'bob', 'model 2']);
   });
 
-  test('lets a compensation write', async () => {
+  longTest('lets a compensation write', async () => {
     held = ['think'];
     const compensate = (_: unknown, { once }: AgentContext) => once('refund', () => begin('refund'));
     await startWorker(makeCoder(thinkAndMail, { compensate }));
@@ -345,7 +346,7 @@ describe('a cancellation', () => {
   });
 });
 
-test.each(['blackhole', 'cut'] as const)(
+longTest.each(['blackhole', 'cut'] as const)(
   'an effect waits without an intent while Temporal is down: %s',
   async (mode) => {
     held = ['think'];
@@ -383,7 +384,7 @@ test('a write that waits for Temporal does not begin after its attempt has faile
 });
 
 // The proxy stays slow, so this test comes last.
-test('a read does not overtake a write that waits for Temporal', async () => {
+longTest('a read does not overtake a write that waits for Temporal', async () => {
   const tool = { description: 'Uses the cart', input: z.object({}), trusted: true };
   const add = { ...tool, run: () => begin('add') };
   const show = { ...tool, effect: 'read', run: () => begin('show') };

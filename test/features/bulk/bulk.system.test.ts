@@ -17,6 +17,7 @@ import { mapConcurrently } from '../../../src/util/map-concurrently';
 import { installRuntime } from '../../../src/workers/runtime';
 import { until } from '../../support/cli';
 import { CliStage } from '../../support/cli-stage';
+import { longTest } from '../../support/long-test';
 import { rounds } from '../../support/size';
 
 const WAIT = 60_000;
@@ -227,7 +228,7 @@ test('the task refuses a bulk retry if its step has failed again just before the
   });
 });
 
-test('a failed or interrupted retry is reported, and a repeat does the rest', async () => {
+longTest('a failed or interrupted retry is reported, and a repeat does the rest', async () => {
   const tasks = [await start('ship', 'd', 'd1', 'act'), await start('ship', 'd', 'd2', 'act')];
   const { token } = await preview('Retry', 'd', 2);
   broken.clear();
@@ -266,7 +267,7 @@ test('cadre cancel cancels the listed tasks, except those that wait for a decisi
   expect((await client.cancel({ tenant: 'e' }, { token })).counts).toMatchObject({ unneeded: 1, changed: 1 });
 });
 
-test('a thread continues after its turn and its job are cancelled', async () => {
+longTest('a thread continues after its turn and its job are cancelled', async () => {
   broken.add('act f1');
   const thread = client.thread('ada', { agent: 'support', tenant: 'f' });
   await (await thread.send('do ship f1')).result();
@@ -324,7 +325,7 @@ test.each([
   expect([code, stdout]).toEqual([2, expect.stringContaining(message)]);
 });
 
-test('the rows of a batch are retried as tasks, and stop with their batch', async () => {
+longTest('the rows of a batch are retried as tasks, and stop with their batch', async () => {
   for (const order of ['j1', 'j2']) broken.add(`act ${order}`);
   const batch = await client.batch({
     task: 'ship',
@@ -342,13 +343,17 @@ test('the rows of a batch are retried as tasks, and stop with their batch', asyn
   expect(effectsOf('j1')).toHaveLength(1);
 });
 
-test('one confirmation retries many tasks', async () => {
-  const orders = Array.from({ length: rounds(25, 1000) }, (_, index) => `many${index}`);
-  const tasks = await mapConcurrently(orders, 10, (order) => start('ship', 'many', order, 'act'));
-  await mapConcurrently(orders, 1, (order) => untilWaiting(order, 'Error'));
-  const { token } = await preview('Retry', 'many', orders.length);
-  broken.clear();
-  expect((await client.retry({ tenant: 'many' }, { token })).counts.requested).toBe(orders.length);
-  await mapConcurrently(tasks, 10, (task) => task.result());
-  expect(effects.filter((one) => one.startsWith('charge many'))).toHaveLength(orders.length);
-}, 1_200_000);
+longTest(
+  'one confirmation retries many tasks',
+  async () => {
+    const orders = Array.from({ length: rounds(25, 1000) }, (_, index) => `many${index}`);
+    const tasks = await mapConcurrently(orders, 10, (order) => start('ship', 'many', order, 'act'));
+    await mapConcurrently(orders, 1, (order) => untilWaiting(order, 'Error'));
+    const { token } = await preview('Retry', 'many', orders.length);
+    broken.clear();
+    expect((await client.retry({ tenant: 'many' }, { token })).counts.requested).toBe(orders.length);
+    await mapConcurrently(tasks, 10, (task) => task.result());
+    expect(effects.filter((one) => one.startsWith('charge many'))).toHaveLength(orders.length);
+  },
+  1_200_000,
+);

@@ -5,6 +5,7 @@ import { ApplicationFailure, defineAgent, defineTeam, modelAgent } from '../../.
 import type { Thread } from '../../../src/features/thread/client/thread';
 import type { ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { modelOfFile } from '../../models/scripted';
+import { longTest } from '../../support/long-test';
 import { loadSdk } from '../../support/sdk-versions';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { Random } from '../../support/random';
@@ -185,10 +186,13 @@ describe('`prepareStep`', () => {
     expect([labels('clerk'), labels('other')]).toEqual([first, [...first, 'clerk called']]);
   });
 
-  test('a hook that keeps the last four messages still gets the request after a handoff back', async () => {
-    await say(open('last-four'), 'Refund 77.', ['charge', 'transfer_to_other', 'transfer_to_last-four']);
-    expect(lastTexts()).toEqual([expect.stringMatching(/^The user said:\nRefund 77[^]*other called/)]);
-  });
+  longTest(
+    'a hook that keeps the last four messages still gets the request after a handoff back',
+    async () => {
+      await say(open('last-four'), 'Refund 77.', ['charge', 'transfer_to_other', 'transfer_to_last-four']);
+      expect(lastTexts()).toEqual([expect.stringMatching(/^The user said:\nRefund 77[^]*other called/)]);
+    },
+  );
 
   test('a tool result stays hidden in the note after an edit', async () => {
     const thread = open('clerk');
@@ -245,7 +249,7 @@ describe('`prepareStep`', () => {
     expect(await listKept(thread)).toBe('turn0 turn3 turn6 turn7');
   });
 
-  test('a hook that keeps the last four messages leaves all turns in the thread', async () => {
+  longTest('a hook that keeps the last four messages leaves all turns in the thread', async () => {
     const thread = await overflow('last-four', 6000);
     expect(JSON.stringify(requests())).not.toMatch(/turn[0-6]/);
     expect(await listKept(thread)).toBe('turn0 turn1 turn2 turn3 turn4 turn5 turn6 turn7');
@@ -291,22 +295,25 @@ describe('a call with `conversation`', () => {
     expect(findSecrets([...requestsOf('support'), ...requestsOf('sales')])).toEqual([]);
   });
 
-  test('its agent learns the writes of a failed turn once, but not a message that was blocked later', async () => {
-    const thread = open('front');
-    await expect(say(thread, 'Mail SECRET1', ['mail', 'FAIL'])).rejects.toThrow('insufficient_quota');
-    await expect(say(thread, 'THROW')).rejects.toThrow('Blocked');
-    await say(thread, 'Again.');
-    await say(thread, 'Thanks.');
-    expect(lastTexts()).toEqual([
-      'Mail [hidden]',
-      expect.stringMatching(/got no answer.*These calls ran.*: mail\./),
-      '[A message that could not be processed]',
-      expect.stringContaining('got no answer'),
-      'Again.',
-      'Answer of support.',
-      'Thanks.',
-    ]);
-  });
+  longTest(
+    'its agent learns the writes of a failed turn once, but not a message that was blocked later',
+    async () => {
+      const thread = open('front');
+      await expect(say(thread, 'Mail SECRET1', ['mail', 'FAIL'])).rejects.toThrow('insufficient_quota');
+      await expect(say(thread, 'THROW')).rejects.toThrow('Blocked');
+      await say(thread, 'Again.');
+      await say(thread, 'Thanks.');
+      expect(lastTexts()).toEqual([
+        'Mail [hidden]',
+        expect.stringMatching(/got no answer.*These calls ran.*: mail\./),
+        '[A message that could not be processed]',
+        expect.stringContaining('got no answer'),
+        'Again.',
+        'Answer of support.',
+        'Thanks.',
+      ]);
+    },
+  );
 
   test('its agent forgets a blocked message although outer code has caught the error', async () => {
     const thread = open('outer');
@@ -319,7 +326,7 @@ describe('a call with `conversation`', () => {
     ]);
   });
 
-  test('its agent learns the writes after a handoff, and the message of a stopped turn', async () => {
+  longTest('its agent learns the writes after a handoff, and the message of a stopped turn', async () => {
     const thread = open('front');
     await say(thread, 'BUY', ['transfer_to_support', 'mail']);
     await sayAndStop(thread, 'Wait SECRET1');
@@ -327,12 +334,12 @@ describe('a call with `conversation`', () => {
     expect(lastTexts().join()).toMatch(/These calls ran.*: mail\..*Wait \[hidden\]/);
   });
 
-  test('a second try learns the writes of a call that the code has given up', async () => {
+  longTest('a second try learns the writes of a call that the code has given up', async () => {
     await say(open('outer'), 'THROW RETRY', ['mail']);
     expect(lastTexts()).toEqual([expect.stringMatching(/These calls ran.*: mail\.\]\s+Again\.$/)]);
   });
 
-  test('a conversation that exceeds the window keeps its summary for the next turns', async () => {
+  longTest('a conversation that exceeds the window keeps its summary for the next turns', async () => {
     const thread = open('front');
     for (const word of ['One', 'Two', 'Three']) await say(thread, `${word} SECRET1 ${'x'.repeat(8000)}`);
     window = 20_000;
@@ -347,14 +354,14 @@ describe('a call with `conversation`', () => {
     expect(findSecrets()).toEqual([]);
   });
 
-  test('the calls of parallel steps all stay', async () => {
+  longTest('the calls of parallel steps all stay', async () => {
     const thread = open('outer');
     await say(thread, 'One.+Two.');
     await say(thread, 'Next.');
     expect(lastTexts()).toEqual(expect.arrayContaining(['One.', 'Two.', 'Next.']));
   });
 
-  test('its agent forgets an edited message, and learns which calls stay or were undone', async () => {
+  longTest('its agent forgets an edited message, and learns which calls stay or were undone', async () => {
     const thread = open('front');
     await say(thread, 'Old SECRET1', ['mail'], { id: 'first' });
     const booked = await say(thread, 'New', ['book'], { replaces: 'first' });

@@ -6,6 +6,7 @@ import type { Thread } from '../../../src/features/thread/client/thread';
 import { HANDED_OVER, WORDS_END, WORDS_START } from '../../../src/storage/transcript/as-text';
 import type { ScriptedReply, ScriptedRequest } from '../../../src/testing/scripted-model';
 import { modelOfFile } from '../../models/scripted';
+import { longTest } from '../../support/long-test';
 import { loadSdk } from '../../support/sdk-versions';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 
@@ -171,7 +172,7 @@ describe('a summary', () => {
     await turn.cancel();
   });
 
-  test('loses the words of messages that an edit replaces later', async () => {
+  longTest('loses the words of messages that an edit replaces later', async () => {
     const thread = open('desk');
     await say(thread, WISH, [use('weather')]);
     await say(thread, 'SECRET', [], { id: 'first' });
@@ -182,7 +183,7 @@ describe('a summary', () => {
     expect(listWords()).toEqual([WISH, 'Edited.']);
   });
 
-  test('within a step keeps the words of the earlier turns, also in a handoff', async () => {
+  longTest('within a step keeps the words of the earlier turns, also in a handoff', async () => {
     const thread = open('desk');
     await say(thread, WISH);
     await say(thread, 'Read.', [
@@ -196,7 +197,7 @@ describe('a summary', () => {
     expect(listWords()).toEqual([WISH]);
   });
 
-  test('keeps the result of `prompt`, without its examples', async () => {
+  longTest('keeps the result of `prompt`, without its examples', async () => {
     const thread = open('prompted');
     await say(thread, 'My code is SECRET.', [use('weather')]);
     await summarise(thread);
@@ -217,7 +218,7 @@ describe('a summary', () => {
     expect(JSON.stringify(requests().map(({ body }) => body))).not.toContain('SECRET');
   });
 
-  test('loses the words that a provider refuses later, and keeps its text', async () => {
+  longTest('loses the words that a provider refuses later, and keeps its text', async () => {
     const thread = open('desk');
     await say(thread, 'SECRET', [use('weather')]);
     await summarise(thread);
@@ -233,7 +234,7 @@ describe('a summary', () => {
 });
 
 describe('a handoff', () => {
-  test.each(['desk', 'front'])("labels a repair as Cadre's, also in a later turn: %s", async (agent) => {
+  longTest.each(['desk', 'front'])("labels a repair as Cadre's, also in a later turn: %s", async (agent) => {
     const thread = open(agent);
     await say(thread, 'One.', ['']);
     await say(thread, 'Two.', ['', use('transfer_to_next')]);
@@ -264,7 +265,7 @@ describe('a handoff', () => {
     expect(listSaid(lastText())).toEqual(['Report.']);
   });
 
-  test("does not label the placeholder of a failed turn as the user's", async () => {
+  longTest("does not label the placeholder of a failed turn as the user's", async () => {
     const thread = open('desk');
     await expect(say(thread, 'One.', [{ kind: 'answer', finish: 'content-filter' }])).rejects.toThrow(
       'failed',
@@ -284,16 +285,19 @@ describe('a handoff', () => {
     ]);
   });
 
-  test('keeps the speakers after `prepareStep` has changed the quote. No hook or provider gets an author', async () => {
-    hook = (all) => JSON.parse(JSON.stringify(all).replaceAll('stranger', 'person'));
-    const back = [use('transfer_to_next'), use('transfer_to_hooked')];
-    const thread = open('hooked');
-    await say(thread, 'One.', ['']);
-    await say(thread, 'Two.', ['', use('weather'), ...back]);
-    expect(lastText()).toContain('A person wrote');
-    expect(listSaid(lastText())).toEqual(['One.', 'Two.']);
-    expect(JSON.stringify([givenToHook, requests()])).not.toMatch(/writtenBy|joinedTexts/);
-  });
+  longTest(
+    'keeps the speakers after `prepareStep` has changed the quote. No hook or provider gets an author',
+    async () => {
+      hook = (all) => JSON.parse(JSON.stringify(all).replaceAll('stranger', 'person'));
+      const back = [use('transfer_to_next'), use('transfer_to_hooked')];
+      const thread = open('hooked');
+      await say(thread, 'One.', ['']);
+      await say(thread, 'Two.', ['', use('weather'), ...back]);
+      expect(lastText()).toContain('A person wrote');
+      expect(listSaid(lastText())).toEqual(['One.', 'Two.']);
+      expect(JSON.stringify([givenToHook, requests()])).not.toMatch(/writtenBy|joinedTexts/);
+    },
+  );
 });
 
 async function waitFor(isDone: () => boolean): Promise<void> {

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { defineAgent } from '../../../src/activities/define-agent';
 import { defineTeam } from '../../../src/activities/team/define-team';
 import type { ToolContext } from '../../../src/models/tools/tool-types';
+import { longTest } from '../../support/long-test';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { type Move, begun, hotel, makeAgent, makeTask, tools, useMoves, visa, world } from '../rules/travel';
 
@@ -112,7 +113,7 @@ describe.each([
     expect(model.read()).toContain(`${name} confirmed\n[The call did not run again`);
   });
 
-  test.each([
+  longTest.each([
     ['yes', 2],
     ['no', 1],
   ])('asks if the model insists, and follows the answer %s', async (answer, count) => {
@@ -125,12 +126,12 @@ describe.each([
     expect(begun()).toHaveLength(3);
   });
 
-  test('does not run when a handoff brings the conversation back', async () => {
+  longTest('does not run when a handoff brings the conversation back', async () => {
     const moves = { lead: [name, 'transfer_to_desk', name], desk: ['transfer_to_lead'] };
     expect([await play(moves), begun()]).toEqual([[], [name]]);
   });
 
-  test('asks if the next agent of a handoff makes it', async () => {
+  longTest('asks if the next agent of a handoff makes it', async () => {
     expect([await play({ lead: [name, 'transfer_to_desk'], desk: [name] }), begun()]).toEqual([
       [REPEAT],
       [name],
@@ -163,7 +164,7 @@ test.each([
   },
 );
 
-test("a delegate gets no stale result of a replaced turn after another delegate's write", async () => {
+longTest("a delegate gets no stale result of a replaced turn after another delegate's write", async () => {
   const thread = cadre.client.thread(randomUUID(), { agent: 'lead' });
   model.script({ lead: ['clerk:on'], clerk: ['mail:on'] });
   await (await thread.send('On.', { id: 'first' })).result();
@@ -172,7 +173,7 @@ test("a delegate gets no stale result of a replaced turn after another delegate'
   expect(begun()).toHaveLength(3);
 });
 
-test('a write runs again after an edit that has undone it', async () => {
+longTest('a write runs again after an edit that has undone it', async () => {
   const thread = cadre.client.thread(randomUUID(), { agent: 'lead' });
   model.script({ lead: ['seat'] });
   await (await thread.send('Go.', { id: 'first' })).result();
@@ -181,7 +182,7 @@ test('a write runs again after an edit that has undone it', async () => {
   expect([begun(), world.standing.size]).toEqual([['seat', 'seat'], 1]);
 });
 
-test.each<[string, Record<string, Move[]>, number]>([
+longTest.each<[string, Record<string, Move[]>, number]>([
   ['`repeatable` on a tool', { lead: ['ping', 'ping ping'] }, 3],
   [
     '`repeatable` on a delegate',
@@ -209,12 +210,12 @@ describe('a second try of a write that threw', () => {
     expect(begun()).toEqual(['mail', 'mail']);
   });
 
-  test('keeps that of an agent in code', async () => {
+  longTest('keeps that of an agent in code', async () => {
     await play({ patient: ['visa:lost', 'visa:lost', 'visa:lost'] });
     expect([begun(), model.requests().length]).toEqual([['visa'], 4]);
   });
 
-  test('keeps it after Regenerate', async () => {
+  longTest('keeps it after Regenerate', async () => {
     const thread = cadre.client.thread(randomUUID(), { agent: 'lead' });
     for (const options of [{ id: 'first' }, { replaces: 'first' }]) {
       model.script({ lead: ['mail:lost'] });
@@ -250,12 +251,12 @@ describe('the calls of one answer', () => {
     expect(events).toEqual(['move begins', 'move ends', 'label begins', 'label ends']);
   });
 
-  test.each(['label move', 'labeller move'])('end before the write in %s', async (answer) => {
+  longTest.each(['label move', 'labeller move'])('end before the write in %s', async (answer) => {
     await play({ lead: [answer] });
     expect(events).toEqual(['label begins', 'label ends', 'move begins', 'move ends']);
   });
 
-  test.each([{ lead: ['meet meet'] }, { eager: ['meetWriting meetWriting:Oslo'] }])(
+  longTest.each([{ lead: ['meet meet'] }, { eager: ['meetWriting meetWriting:Oslo'] }])(
     'overlap in %j',
     async (moves) => {
       await play(moves);
@@ -277,12 +278,12 @@ describe('the calls of one answer', () => {
     },
   );
 
-  test('keep a failed write open if only the skipped one is repeated', async () => {
+  longTest('keep a failed write open if only the skipped one is repeated', async () => {
     await play({ lead: ['mail:lost mail:Oslo', 'mail:Oslo'] });
     expect(model.recoveryChecks()).toEqual([expect.stringContaining('The reply was lost')]);
   });
 
-  test.each(['notify:lost', 'search:lost'])('continue after %s', async (first) => {
+  longTest.each(['notify:lost', 'search:lost'])('continue after %s', async (first) => {
     await play({ lead: [`${first} move`] });
     expect(events).toEqual(['move begins', 'move ends']);
   });
@@ -300,12 +301,12 @@ describe('a no', () => {
     expect(begun()).not.toContain('pay');
   });
 
-  test('passes on with a handoff', async () => {
+  longTest('passes on with a handoff', async () => {
     expect(await play({ lead: ['pay', 'transfer_to_desk'], desk: ['pay'] })).toHaveLength(1);
     expect(model.read()).toContain('A person has already refused this call of pay');
   });
 
-  test('ends with a message of a person', async () => {
+  longTest('ends with a message of a person', async () => {
     model.script({ lead: ['pay', 'pay'] });
     const task = await cadre.client.start('run-lead', {});
     let count = 0;

@@ -11,6 +11,7 @@ import { until } from '../../support/cli';
 import { storedText } from '../../support/encryption';
 import { Gates } from '../../support/gates';
 import { HostedCli } from '../../support/hosted-cli';
+import { longTest } from '../../support/long-test';
 import { type ServerCadre, startServerCadre } from '../../support/server-cadre';
 import { TemporaryFolder } from '../../support/temporary-folder';
 
@@ -164,7 +165,7 @@ describe('entries from before the upgrade', () => {
     expect([await third.result(), await late.result()]).toEqual([[], []]);
   });
 
-  test("during an upgrade, a worker lists the team's replicas once for all its reads", async () => {
+  longTest("during an upgrade, a worker lists the team's replicas once for all its reads", async () => {
     const { temporal } = cadre.client;
     // A team without a record has not finished its upgrade.
     const replicas = new TemporalReplicas(temporal, 'upgrading', ['writer']);
@@ -260,22 +261,25 @@ describe('a name that only the team has written', () => {
     expect(await task.result()).toEqual(['lamp']);
   });
 
-  test('no read waits if this task or any tenant has written the name, even if the entry is gone', async () => {
-    await run(undefined, (context) => {
-      for (const name of ['own', 'earlier', 'other']) add(name, 'lamp')(context);
-    });
-    const inOneStep: Act = async (context) => {
-      add('own', 'x')(context);
-      await remove('own', 'x')(context);
-      return list('own')(context);
-    };
-    expect(await run('one', inOneStep, add('earlier', 'x'), remove('earlier', 'x'), list('earlier'))).toEqual(
-      [],
-    );
-    await run('one', add('other', 'x'));
-    await run('one', remove('other', 'x'));
-    expect(await run('two', list('other'), list('unknown'))).toEqual([]);
-  });
+  longTest(
+    'no read waits if this task or any tenant has written the name, even if the entry is gone',
+    async () => {
+      await run(undefined, (context) => {
+        for (const name of ['own', 'earlier', 'other']) add(name, 'lamp')(context);
+      });
+      const inOneStep: Act = async (context) => {
+        add('own', 'x')(context);
+        await remove('own', 'x')(context);
+        return list('own')(context);
+      };
+      expect(
+        await run('one', inOneStep, add('earlier', 'x'), remove('earlier', 'x'), list('earlier')),
+      ).toEqual([]);
+      await run('one', add('other', 'x'));
+      await run('one', remove('other', 'x'));
+      expect(await run('two', list('other'), list('unknown'))).toEqual([]);
+    },
+  );
 });
 
 test('the team and each tenant have their own knowledge, except for the shared names', async () => {
@@ -307,7 +311,7 @@ test("a leader agent reads the tenant's knowledge, and the copy of a vote stays 
   ]).toEqual([1, 0, 0]);
 });
 
-test('a failed task saves the changes of its completed steps', async () => {
+longTest('a failed task saves the changes of its completed steps', async () => {
   const fail: Act = () => Promise.reject(ApplicationFailure.nonRetryable('broken'));
   await expect(run('failing', add('sent', 'mail 1'), fail)).rejects.toThrow('broken');
   expect(await savedOf('failing')).toEqual({ sent: ['mail 1'] });
@@ -335,7 +339,7 @@ test('parallel tasks lose no change, and an undo takes back only its own', async
   expect(await savedOf('neighbour')).toEqual({ n: 1, r: 'one', s: ['one'] });
 });
 
-test('a retry reads the same values, although another task has saved since', async () => {
+longTest('a retry reads the same values, although another task has saved since', async () => {
   await run('retrying', add('seen', 'first'));
   const task = await start('retrying', [
     async (context) => {
@@ -366,7 +370,7 @@ test("the deletion of a task removes its record from the tenant's knowledge", as
   expect(await listNames()).toEqual(before);
 });
 
-test('only an agent with `maxEntries` drops old entries', async () => {
+longTest('only an agent with `maxEntries` drops old entries', async () => {
   const addMany =
     (from: number): Act =>
     ({ knowledge }) => {
@@ -379,31 +383,35 @@ test('only an agent with `maxEntries` drops old entries', async () => {
   expect(await savedOf('many')).toEqual({ many: [2099, 'last'] });
 });
 
-test('a tenant holds 4 MiB without a copy per step, and a full one affects no other', async () => {
-  const fill =
-    (from: number): Act =>
-    ({ knowledge }) => {
-      for (let entry = from; entry < from + 8; entry += 1)
-        knowledge.set('large').add(`${entry} `.padEnd(8000, '.'));
-    };
-  const fillRows = (from: number, length: number) =>
-    Array.from({ length }, (_, row) => fill(8 * (from + row)));
-  const rows = fillRows(0, 66).map((act) => numbered([act]));
-  for await (const _ of await cadre.client.batch({ task: 'work', rows, tenant: 'large' }));
-  const countLarge: Act = async ({ knowledge }) => (await knowledge.set('large').values()).length;
-  const before = storedText(folder()).length;
-  expect(8000 * ((await run('large', countLarge, countLarge)) as number)).toBeGreaterThan(4 * 1024 * 1024);
-  expect(storedText(folder()).length - before).toBeLessThan(20_000);
+longTest(
+  'a tenant holds 4 MiB without a copy per step, and a full one affects no other',
+  async () => {
+    const fill =
+      (from: number): Act =>
+      ({ knowledge }) => {
+        for (let entry = from; entry < from + 8; entry += 1)
+          knowledge.set('large').add(`${entry} `.padEnd(8000, '.'));
+      };
+    const fillRows = (from: number, length: number) =>
+      Array.from({ length }, (_, row) => fill(8 * (from + row)));
+    const rows = fillRows(0, 66).map((act) => numbered([act]));
+    for await (const _ of await cadre.client.batch({ task: 'work', rows, tenant: 'large' }));
+    const countLarge: Act = async ({ knowledge }) => (await knowledge.set('large').values()).length;
+    const before = storedText(folder()).length;
+    expect(8000 * ((await run('large', countLarge, countLarge)) as number)).toBeGreaterThan(4 * 1024 * 1024);
+    expect(storedText(folder()).length - before).toBeLessThan(20_000);
 
-  await expect(run('large', ...fillRows(66, 16))).rejects.toMatchObject({ type: 'KnowledgeFull' });
-  expect(await run('small', fill(0), countLarge)).toBe(8);
-  expect(await run(undefined, fill(0), countLarge)).toBe(8);
+    await expect(run('large', ...fillRows(66, 16))).rejects.toMatchObject({ type: 'KnowledgeFull' });
+    expect(await run('small', fill(0), countLarge)).toBe(8);
+    expect(await run(undefined, fill(0), countLarge)).toBe(8);
 
-  const command = ['knowledge', '--tenant', 'large', '--clear', 'large'];
-  expect(await cli.json(command)).toMatchObject({ entries: 528, cleared: false });
-  expect(await cli.json([...command, '--yes'])).toMatchObject({ entries: 528, cleared: true });
-  expect(await run('large', fill(0), countLarge)).toBe(8);
-}, 120_000);
+    const command = ['knowledge', '--tenant', 'large', '--clear', 'large'];
+    expect(await cli.json(command)).toMatchObject({ entries: 528, cleared: false });
+    expect(await cli.json([...command, '--yes'])).toMatchObject({ entries: 528, cleared: true });
+    expect(await run('large', fill(0), countLarge)).toBe(8);
+  },
+  120_000,
+);
 
 test("a deletion removes one tenant's values from the store, and an undo does not bring them back", async () => {
   const assign =

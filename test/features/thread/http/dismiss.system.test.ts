@@ -15,6 +15,7 @@ import { chatHandler } from '../../../../src/entries/http';
 import type { TaskReport } from '../../../../src/workflows/messages';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long-test';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
 import { SHOP, world } from './second-try-team';
@@ -156,7 +157,7 @@ test('a dismissal refuses the waiting calls, keeps the others, and calls no mode
   expect(effects).toEqual(['book', 'mail', 'cancel']);
 });
 
-test('a dismissed turn is no success for its task and for onEnd', async () => {
+longTest('a dismissed turn is no success for its task and for onEnd', async () => {
   const { turn, dismiss } = await leave({ desk: [['pay']] });
   await dismiss();
   await expect(cadre.client.task(turn.id).result()).rejects.toMatchObject({ type: 'Cancelled' });
@@ -165,7 +166,7 @@ test('a dismissed turn is no success for its task and for onEnd', async () => {
   expect(outcomes.get(turn.id)).toBe('cancelled');
 });
 
-test('parallel delegates keep their work until an undo', async () => {
+longTest('parallel delegates keep their work until an undo', async () => {
   const { thread, turn, dismiss } = await leave({
     desk: [['clerk', 'porter', 'boss']],
     clerk: [['book'], ['pay']],
@@ -183,7 +184,7 @@ test('parallel delegates keep their work until an undo', async () => {
   expect(effects).toEqual(['book', 'cancel']);
 });
 
-test('a handoff stays, and the next model reads the results of both agents', async () => {
+longTest('a handoff stays, and the next model reads the results of both agents', async () => {
   const { thread, dismiss } = await leave({
     desk: [['transfer_to_billing']],
     billing: [['book'], ['pay'], ['mail']],
@@ -213,7 +214,7 @@ test.each([
   expect(effects).toEqual([]);
 });
 
-test('the workspace keeps its changes, and a fact that was not saved counts as undone', async () => {
+longTest('the workspace keeps its changes, and a fact that was not saved counts as undone', async () => {
   const calls = [
     { id: 'fact', name: 'remember', input: { fact: 'Likes tea' } },
     { name: 'write_file', input: { path: 'note.txt', content: 'Friday' } },
@@ -243,7 +244,7 @@ test('the trust rule still applies after a dismissal', async () => {
   expect(effects).toEqual([]);
 });
 
-test('a page that follows the answer sees the denial', async () => {
+longTest('a page that follows the answer sees the denial', async () => {
   script({ desk: [['search'], ['mail']] });
   const page = await loadPage('following');
   const sending = page.sendMessage({ text: 'Hello' });
@@ -254,7 +255,7 @@ test('a page that follows the answer sees the denial', async () => {
   expect(page.lastMessage?.metadata?.status).toBe('cancelled');
 });
 
-test('a browser call is denied, unless it was approved and may have run', async () => {
+longTest('a browser call is denied, unless it was approved and may have run', async () => {
   const plain = await leave({ desk: [['locate', 'pay']] });
   await plain.dismiss();
   expect((await loadPage(plain.thread.id)).shown).toEqual(['locate output-denied', 'pay output-denied']);
@@ -283,7 +284,7 @@ test.each([
   await expect(turn.result()).rejects.toMatchObject({ type: 'Cancelled' });
 });
 
-test.each([
+longTest.each([
   ['answer', DISMISS_UPDATE],
   [DISMISS_UPDATE, 'answer'],
 ])('only one of the concurrent updates %s and %s counts', async (...names) => {
@@ -320,7 +321,7 @@ describe('a turn that continues after failed work', () => {
     return until(() => page.lastMessage?.metadata?.waitsFor === 'operator', PATIENCE);
   }
 
-  test('shows only the first try as undone, and an edit undoes only the second', async () => {
+  longTest('shows only the first try as undone, and an edit undoes only the second', async () => {
     const { page, sending, thread } = await order({ shop: [['reserve'], ['reserve']] }, { isDown: false });
     await sending;
     expect(page.shown).toEqual(['reserve output-error', 'reserve output-available', 'Done.']);
@@ -329,7 +330,7 @@ describe('a turn that continues after failed work', () => {
     expect(world.effects).toEqual(['reserve', 'release', 'reserve again', 'release']);
   });
 
-  test('does not show a delegate that continues as undone, and can be dismissed', async () => {
+  longTest('does not show a delegate that continues as undone, and can be dismissed', async () => {
     const answers = { shop: [['packer']], packer: [['reserve'], ['pay']] };
     const { sending, thread, turn } = await order(answers, { isDown: false });
     await waitFor(turn);
@@ -356,7 +357,7 @@ describe('a turn that continues after failed work', () => {
     expect(world.effects).toEqual(['reserve', 'release', 'pay', 'reserve again']);
   });
 
-  test('tells the failed undo of an agent from the question of its replacement', async () => {
+  longTest('tells the failed undo of an agent from the question of its replacement', async () => {
     const { page, sending, turn } = await order({ shop: [['north']] }, { isDown: true });
     await waitFor(turn, (state) => openQuestions(state).length === 1);
     await turn.resolve(SHIP, 'release', 'The carriers share nothing');

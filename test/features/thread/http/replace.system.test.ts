@@ -6,6 +6,7 @@ import { type ChatAccess, type ChatHandler, chatHandler } from '../../../../src/
 import type { ScriptedReply, ScriptedRequest } from '../../../../src/testing/scripted-model';
 import { modelOfFile } from '../../../models/scripted';
 import { until } from '../../../support/cli';
+import { longTest } from '../../../support/long-test';
 import { ModelGate } from '../../../support/model-gate';
 import { type ServerCadre, startServerCadre } from '../../../support/server-cadre';
 import { BrowserChat } from './browser-chat';
@@ -162,7 +163,7 @@ test('Retry answers a failed message, and regenerate replaces an answer', async 
   }
 });
 
-test('an undone turn is marked in the history, and the next turn reads of it', async () => {
+longTest('an undone turn is marked in the history, and the next turn reads of it', async () => {
   const chat = await send('book Friday');
   await (await cadre.client.task(chat.lastMessage?.id ?? '').undo()).result();
   expect((await load()).lastMessage?.metadata?.undone).toHaveLength(1);
@@ -170,7 +171,7 @@ test('an undone turn is marked in the history, and the next turn reads of it', a
   expect(lastPrompt()).toMatch(/were undone.*\n- book.*Friday/);
 });
 
-test('the calls that a failed turn has undone are marked in its stream', async () => {
+longTest('the calls that a failed turn has undone are marked in its stream', async () => {
   isRefused = ({ messages }) => messages.at(-1)?.role === 'tool';
   const chat = await send('book Friday');
   expect(effects).toEqual(['Friday', 'cancel Friday']);
@@ -178,7 +179,7 @@ test('the calls that a failed turn has undone are marked in its stream', async (
     expect(lastMessage?.metadata).toEqual({ status: 'failed', undone: [expect.any(String)] });
 });
 
-test('Stop keeps the half answer for the page and for the model', async () => {
+longTest('Stop keeps the half answer for the page and for the model', async () => {
   const [chat, paused] = [await load(), gate.pauseAfter('First half')];
   const sent = chat.sendMessage({ text: 'Hello' });
   await Promise.all([paused, until(() => chat.shown.join().includes('First half'))]);
@@ -200,7 +201,7 @@ test('after a Stop during a write tool, an edit tells the model that the call ma
   expect(lastPrompt()).toMatch(/- hang.*Friday.*may have run/);
 });
 
-test('a call that was stopped before its approval is not an effect', async () => {
+longTest('a call that was stopped before its approval is not an effect', async () => {
   const chat = await send('pay Friday');
   await handler(new Request(`http://app.test/api/chat/${id}/stream`, { method: 'DELETE' }));
   await chat.resumeStream();
@@ -217,7 +218,7 @@ test('a message during an own approval refuses the call, and is answered', async
   ]);
 });
 
-test('of messages from four tabs at once, one is accepted', async () => {
+longTest('of messages from four tabs at once, one is accepted', async () => {
   const tabs = await Promise.all([1, 2, 3, 4].map(load));
   const paused = gate.pauseAfter('First half');
   const sent = tabs.map((tab, index) => tab.sendMessage({ text: `Tab ${index}` }));
@@ -246,7 +247,7 @@ test('the browser approves a delegate only if authorize allows it', async () => 
   expect(allowed.shown).toEqual(['clerk output-available', 'First half, second half.']);
 });
 
-test('an old image that the provider begins to refuse is hidden, and no text is', async () => {
+longTest('an old image that the provider begins to refuse is hidden, and no text is', async () => {
   const chat = await load();
   await chat.sendMessage({ text: 'Look', files: [imageOf('cat')] });
   expect(chat.error).toBeUndefined();
@@ -257,7 +258,7 @@ test('an old image that the provider begins to refuse is hidden, and no text is'
   expect(lastPrompt()).toMatch(/Look.*cat\.png is hidden.*Remember 42/s);
 });
 
-test('of two old images, only the refused one is hidden', async () => {
+longTest('of two old images, only the refused one is hidden', async () => {
   const chat = await load();
   const [bad, good] = [imageOf('bad'), imageOf('good')];
   for (const file of [bad, good]) await chat.sendMessage({ text: 'Look', files: [file] });
@@ -267,7 +268,7 @@ test('of two old images, only the refused one is hidden', async () => {
   expect(lastPrompt().match(/\w+\.png is hidden/g)).toEqual(['bad.png is hidden']);
 });
 
-test('Retry recovers from an old text that the provider begins to refuse', async () => {
+longTest('Retry recovers from an old text that the provider begins to refuse', async () => {
   const chat = await send('Poison', 'Remember 42');
   isRefused = ({ messages }) => messages.some(({ text }) => text === 'Poison');
   await chat.sendMessage({ text: 'Which number?' });
@@ -294,7 +295,7 @@ test('another owner can neither read nor stop a chat', async () => {
     );
 });
 
-test('turns that fail during an outage hide nothing', async () => {
+longTest('turns that fail during an outage hide nothing', async () => {
   const chat = await send('Remember 42');
   isRefused = () => true;
   for (const text of ['One', 'Two', 'Three']) await chat.sendMessage({ text });
@@ -303,20 +304,23 @@ test('turns that fail during an outage hide nothing', async () => {
   expect(lastPrompt()).toMatch(/Remember 42.*One.*Two.*Three.*Four/s);
 });
 
-test('a text file reaches the model as text or as a note, and an archive is refused by name', async () => {
-  const chat = await load();
-  await chat.sendMessage({
-    text: 'Read',
-    files: [
-      fileOf('a.csv', 'text/csv', 'city;n\r\nK\xc3\xb6ln;1'),
-      fileOf('b.csv', 'text/csv', 'city;n\r\nK\xf6ln;1'),
-    ],
-  });
-  expect(lastPrompt()).toMatch(/a\.csv.*Köln;1.*b\.csv.* is not valid UTF-8 in line 2/s);
-  await chat.sendMessage({ text: 'Unpack', files: [fileOf('a.zip', 'application/zip', 'PK\x03\x04\0\0')] });
-  expect(chat.error?.message).toMatch(/"a\.zip" \(application\/zip\) cannot be read/);
-  expect(await userTexts()).toEqual(['Read']);
-});
+longTest(
+  'a text file reaches the model as text or as a note, and an archive is refused by name',
+  async () => {
+    const chat = await load();
+    await chat.sendMessage({
+      text: 'Read',
+      files: [
+        fileOf('a.csv', 'text/csv', 'city;n\r\nK\xc3\xb6ln;1'),
+        fileOf('b.csv', 'text/csv', 'city;n\r\nK\xf6ln;1'),
+      ],
+    });
+    expect(lastPrompt()).toMatch(/a\.csv.*Köln;1.*b\.csv.* is not valid UTF-8 in line 2/s);
+    await chat.sendMessage({ text: 'Unpack', files: [fileOf('a.zip', 'application/zip', 'PK\x03\x04\0\0')] });
+    expect(chat.error?.message).toMatch(/"a\.zip" \(application\/zip\) cannot be read/);
+    expect(await userTexts()).toEqual(['Read']);
+  },
+);
 
 test("an owner's list has only their threads, the latest first, and old ones join", async () => {
   const say = async (thread: string, text: string, owner?: string) =>

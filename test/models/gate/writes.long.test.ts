@@ -1,0 +1,2 @@
+// Also runs the tests that CI leaves out.
+import './writes.system.test';
