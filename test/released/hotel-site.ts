@@ -7,6 +7,8 @@ import { ChatSite } from './chat-site';
 
 /** Time in ms between two reads of a task. Frequent reads would slow its worker down. */
 const POLL_INTERVAL = 1000;
+/** In ms. All tasks of an archive continue at once on one worker, which is slow on a busy machine. */
+const PATIENCE = 110_000;
 
 /** A site whose tasks and turns each serve one guest. */
 export class HotelSite extends ChatSite {
@@ -73,7 +75,7 @@ export class HotelSite extends ChatSite {
       const all = Object.entries(steps).map(([step, state]) => ({ ...state, step }));
       waiting = all.find(({ kind }) => ['asking', 'awaitingApproval', 'parked'].includes(kind));
       return waiting !== undefined || Promise.race([ended.then(() => true), delay(POLL_INTERVAL, false)]);
-    });
+    }, PATIENCE);
     return waiting;
   }
 }
