@@ -1,4 +1,4 @@
-// The team of sdk7.shipped.test.ts. It compiles and runs with the newest AI SDK 7, and with the newest 6 as `ai6`.
+// The team of sdk7.long.test.ts. It compiles and runs with the newest AI SDK 7, and with the newest 6 as `ai6`.
 import { appendFileSync } from 'node:fs';
 import { anthropic } from '@ai-sdk/anthropic';
 import { Output, type Tool, ToolLoopAgent, isStepCount, tool } from 'ai';
