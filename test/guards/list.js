@@ -1954,6 +1954,16 @@ const ERASURE = [
     },
   },
   {
+    title: 'tenants: a function may remove a save after the deletion of its tenant',
+    file: 'src/features/lambda/cli/stack/stack-template.ts',
+    text: "'tenant-knowledge/', ",
+    replacement: '',
+    test: {
+      file: 'test/activities/crdt/late-writers.test.ts',
+      title: 'the role of a function lets a save remove what it has written after a deletion',
+    },
+  },
+  {
     title: 'tenants: the cache does not serve deleted knowledge',
     file: 'src/storage/knowledge/tenant-store.ts',
     text: 'if (numberOf(head) === 0) return true;',
