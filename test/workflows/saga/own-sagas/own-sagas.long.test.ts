@@ -542,7 +542,7 @@ describe('with a time limit of Temporal', () => {
   const TIMEOUT = 20_000;
   const LIMITED = [
     ['a declared saga', 'saga', { workflowExecutionTimeout: TIMEOUT }],
-    ['a saga of its own workflow', 'slow', { workflowExecutionTimeout: TIMEOUT }],
+    ['a saga in workflow code', 'slow', { workflowExecutionTimeout: TIMEOUT }],
     ['a run of a saga', 'saga', { workflowRunTimeout: TIMEOUT }],
   ] as const;
   /** Workflows by name. */
