@@ -41,7 +41,7 @@ import { api, bank, cadre, gates, press, restartServer, say, server } from './ch
     await page.getByLabel('Note').fill('Cancelled by phone');
     await page.getByRole('button', { name: 'Skip' }).click();
     await page.getByText('the van has left').waitFor({ state: 'detached' });
-    await page.getByText('An equal call has already run').waitFor();
+    await page.getByText('The agent insists on repeating a call that has completed').waitFor();
     await press(page, 'Approve');
     await page.getByText('Result: booked').waitFor();
     await page.getByRole('link', { name: 'Open the task' }).click();
