@@ -66,8 +66,11 @@ test('failed calls open the breaker of their model', async () => {
   const { client } = cadre;
   const model = 'openai/gpt-5.4';
   provider.becomes(() => ({ kind: 'error', status: 500 }));
-  const greeting = await client.start('greet', { model, maximumAttempts: 50 });
+  // The retries of one step count once per window, so ten tasks make the calls.
+  for (let tasks = 0; tasks < 10; tasks += 1) {
+    const greeting = await client.start('greet', { model, maximumAttempts: 1 });
+    await expect(greeting.result()).rejects.toMatchObject({ type: 'StepFailed' });
+  }
   await until(async () => (await client.breakers.read(model)).kind === 'open', 50_000);
   expect(provider.calls).toHaveLength(10);
-  await greeting.cancel();
 });
