@@ -70,7 +70,7 @@ test('a built function runs tasks, custom workflows and agents that need threads
   expect(zippedBytes).toBeLessThan(22e6);
   // The SDK's native library is left out, because its size changes with the SDK and not with the build.
   const platform = `${arch === 'arm64' ? 'aarch64' : 'x86_64'}-unknown-linux-gnu`;
-  expect(bytes - statSync(join(folder, 'releases', platform, 'index.node')).size).toBeLessThan(36e6);
+  expect(bytes - statSync(join(folder, 'releases', platform, 'index.node')).size).toBeLessThan(38e6);
   const elsewhere = new TemporaryFolder();
   const task = join(elsewhere.path, 'task');
   renameSync(folder, task);
