@@ -249,10 +249,9 @@ export class LocalBreaker {
   putLast(refusal: Admission & { kind: 'refused' }): Admission & { kind: 'refused' } {
     if (refusal.why !== 'open' || this.state.phase.kind === 'closed') return refusal;
     const { retryAfter } = refusal;
-    return {
-      ...refusal,
-      retryAfter: retryAfter + measureJitter(Math.max(retryAfter, this.settings.cooldown)),
-    };
+    // Until the shared breaker has answered, no step waits for the cooldown.
+    const longest = this.unconfirmed ? retryAfter : Math.max(retryAfter, this.settings.cooldown);
+    return { ...refusal, retryAfter: retryAfter + measureJitter(longest) };
   }
 
   /**

@@ -219,3 +219,13 @@ test('a reset ends an outage', async () => {
   expect(fleet.shared.retries).toHaveProperty('outageAt');
   expect(evolveBreaker(fleet.shared, { type: 'reset', at: Date.now() })).not.toHaveProperty('retries');
 });
+
+test('a failed step asks again within 1.3 s while the shared breaker has not answered', async () => {
+  const settings = { ...BREAKER_DEFAULTS, minimumCalls: 1, cooldown: MINUTE };
+  const dependencies = { id: 'w', now: Date.now, random: () => 1, later: () => undefined };
+  const breaker = new LocalBreaker(settings, () => new Promise(() => undefined), dependencies);
+  const first = await breaker.admit(false);
+  if (first.kind === 'admitted') breaker.record(first, 'failure', 'The server had an error');
+  const second = await breaker.admit(false);
+  expect(second.kind === 'refused' && breaker.putLast(second).retryAfter).toBeLessThan(1300);
+});
