@@ -394,7 +394,12 @@ function needsResults({ content }: Answer): boolean {
   );
 }
 
-function describeReuse({ fixedInstructions, settings, turn, remembered }: WithParts<unknown>): PromptReuse {
+export function describeReuse({
+  fixedInstructions,
+  settings,
+  turn,
+  remembered,
+}: Omit<WithParts<unknown>, 'prompt'>): PromptReuse {
   // The settings of a side call have no instructions, and no turn continues it.
   if (settings.instructions === undefined) return {};
   const isChat = turn !== undefined || remembered?.isQuoted === false;

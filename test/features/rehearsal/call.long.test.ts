@@ -225,12 +225,18 @@ async function record(name: string, text: string): Promise<string> {
   return task.id;
 }
 
+/** Computed instructions get a cache breakpoint only from their second use. Here, only agents with Claude have them. */
+function omitBreakpoints({ system, ...body }: Record<string, unknown>): object {
+  if (!Array.isArray(system)) return { ...body, system };
+  return { ...body, system: system.map(({ cache_control: _breakpoint, ...block }) => block) };
+}
+
 /** Returns the bodies of the answered requests since the last call. */
 function takeBodies(): string[] {
   const answered = model.calls
     .splice(0)
     .filter((call) => typeof call.reply === 'string' || call.reply?.kind === 'answer');
-  return answered.map(({ request }) => JSON.stringify(request.body, null, 1)).sort();
+  return answered.map(({ request }) => JSON.stringify(omitBreakpoints(request.body), null, 1)).sort();
 }
 
 function rehearse(id: string, change: CallChange = {}, agents: readonly AnyAgent[] = team.agents) {

@@ -4,7 +4,7 @@ import type { AgentContext } from '../../../activities/agent-context';
 import type { CadreConfig } from '../../../activities/team/cadre-config';
 import { DEFAULT_CADRE } from '../../../core/naming/names';
 import { omitUndefined } from '../../../core/values/omit-undefined';
-import { openForTask } from '../../../models/call/call-model';
+import { describeReuse, openForTask } from '../../../models/call/call-model';
 import { priceCall } from '../../../models/call/price-call';
 import { type OpenModel, sendCall } from '../../../models/call/send-call';
 import { outputTokensFor } from '../../../models/cost/output-tokens';
@@ -159,11 +159,12 @@ async function send(
   // The record gets no copy of the prompt. A smaller reservation could cut the answer off, which would look like a change.
   const { messages: _messages, reservesLess: _less, ...call } = priced.call;
   const unseen = { signal, log, stream: () => undefined, decide: () => undefined };
+  const reuse = describeReuse(conversation);
   const result = await calls.run({
     ...call,
     request: { ref, change, sent: identity.hash },
     unordered: true,
-    run: (reserved) => sendCall({ ...model, named }, priced.limitTo(reserved), unseen),
+    run: (reserved) => sendCall({ ...model, named, reuse }, priced.limitTo(reserved), unseen),
   });
   const recorded = toCallAnswer(entry.name, record, conversation.rights);
   const usage = call.usageOf?.(result);
