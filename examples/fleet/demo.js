@@ -20,7 +20,7 @@ const { World } = require('./world');
 const SAGAS = 200;
 /** Time in ms in which sagas start and faults occur. */
 const DURATION = 50_000;
-/** Time limit in ms for the remaining sagas after that. */
+/** Time in ms without an ending saga after which the remaining ones count as lost. */
 const PATIENCE = 90_000;
 const PROGRESS_INTERVAL = 10_000;
 
@@ -88,15 +88,19 @@ async function setUp(seed, folder, cleanUp) {
 /** Starts the sagas one after the other. Returns the result of each saga that ended in time. */
 async function carryOutAll(client, orders) {
   const ends = new Map();
+  const stalled = Promise.withResolvers();
+  const patience = setTimeout(stalled.resolve, PATIENCE);
   const all = orders.map(async (order, index) => {
     await delay((index / orders.length) * DURATION);
     ends.set(order.id, await carryOut(client, order).catch((error) => error.message));
+    patience.refresh();
   });
   const progress = setInterval(
     () => say(`  ${ends.size} of ${orders.length} sagas have ended`),
     PROGRESS_INTERVAL,
   );
-  await Promise.race([Promise.all(all), delay(DURATION + PATIENCE)]);
+  await Promise.race([Promise.all(all), stalled.promise]);
+  clearTimeout(patience);
   clearInterval(progress);
   say(`  ${ends.size} of ${orders.length} sagas have ended`);
   return ends;
