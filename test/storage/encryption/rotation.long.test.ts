@@ -46,10 +46,10 @@ import {
     await role.setPassword('first');
     await Promise.all(tasks.map((task) => task.result()));
     expect(paid.toSorted()).toEqual(orders.toSorted());
-    // An idle worker makes no query, so that the database can sleep.
-    await delay(2000);
+    // Two minutes after its last attempt, a worker makes no query, so that the database can sleep.
+    await delay(122_000);
     const queries = jest.spyOn(Client.prototype, 'query');
     await delay(12_000);
     expect(queries).not.toHaveBeenCalled();
-  });
+  }, 300_000);
 });
