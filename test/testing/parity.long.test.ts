@@ -224,6 +224,17 @@ const ROWS: readonly Row[] = [
     [1, 'Rome'],
   ),
   row(
+    'cards answer',
+    async (client) => {
+      const task = await client.start('gated', {}, { id: 'carded' });
+      await reach(task, 'awaitingApproval');
+      const cards = await client.cards('carded');
+      for (const card of cards) await client.answer(card, 'yes');
+      return [cards, await task.result(), await client.cards('carded')];
+    },
+    [[has({ task: 'carded', step: 'book' })], 'Rome', []],
+  ),
+  row(
     'list',
     (client) =>
       listed(
