@@ -89,7 +89,7 @@ async function setUp(seed, folder, cleanUp) {
 async function carryOutAll(client, orders) {
   const ends = new Map();
   const stalled = Promise.withResolvers();
-  const patience = setTimeout(stalled.resolve, PATIENCE);
+  const patience = setTimeout(() => stalled.resolve(), PATIENCE);
   const all = orders.map(async (order, index) => {
     await delay((index / orders.length) * DURATION);
     ends.set(order.id, await carryOut(client, order).catch((error) => error.message));
