@@ -226,8 +226,9 @@ async function record(name: string, text: string): Promise<string> {
 }
 
 /** Computed instructions get a cache breakpoint only from their second use. Here, only agents with Claude have them. */
-function omitBreakpoints({ system, ...body }: Record<string, unknown>): object {
-  if (!Array.isArray(system)) return { ...body, system };
+function omitComputedBreakpoints({ system, ...body }: Record<string, unknown>): object {
+  const isComputed = Array.isArray(system) && !system[0].text.startsWith('Help.');
+  if (!isComputed) return { ...body, system };
   return { ...body, system: system.map(({ cache_control: _breakpoint, ...block }) => block) };
 }
 
@@ -236,7 +237,7 @@ function takeBodies(): string[] {
   const answered = model.calls
     .splice(0)
     .filter((call) => typeof call.reply === 'string' || call.reply?.kind === 'answer');
-  return answered.map(({ request }) => JSON.stringify(omitBreakpoints(request.body), null, 1)).sort();
+  return answered.map(({ request }) => JSON.stringify(omitComputedBreakpoints(request.body), null, 1)).sort();
 }
 
 function rehearse(id: string, change: CallChange = {}, agents: readonly AnyAgent[] = team.agents) {
